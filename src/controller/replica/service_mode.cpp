@@ -8,14 +8,14 @@ namespace flurm::ctld {
 ServiceMode choose_service_mode(const OwnCondition& own, std::span<const PeerCondition> peers) {
   // One of two needs the longer time to win the tie-breaker.
   constexpr std::uint64_t kIsolatedMs = 1500, kIsolatedOfTwoMs = 3000;
-  const bool has_lost_contact = own.barrier_wait_ms >= kContactLostMs;
   const auto serves = [](const PeerCondition& peer) { return peer.vitals && peer.vitals->serves; };
   if (std::ranges::any_of(peers, serves)) {
     // After a long election, one controller is always the last to learn of the leader.
-    const bool is_left_behind = has_lost_contact && own.peers_serve_ms >= kContactLostMs;
+    // At its start, the reports of a failed leader and of the other followers are outdated for up to kContactLostMs.
+    const bool is_left_behind = own.barrier_wait_ms > kContactLostMs && own.peers_serve_ms >= kContactLostMs;
     return is_left_behind || own.has_fault ? ServiceMode::withdrawn : ServiceMode::normal;
   }
-  if (!has_lost_contact) return ServiceMode::normal;
+  if (own.barrier_wait_ms < kContactLostMs) return ServiceMode::normal;
 
   std::size_t voters = own.votes ? 1 : 0, unknown = 0, working = 0;
   for (const PeerCondition& peer : peers) {

@@ -37,6 +37,11 @@ TEST(ServiceMode, does_not_withdraw_for_being_the_last_to_learn_of_a_new_leader)
   EXPECT_EQ(mode_of({.has_fault = true, .peers_serve_ms = 250}, {kServing, kDown}), ServiceMode::withdrawn);
 }
 
+TEST(ServiceMode, does_not_withdraw_for_a_report_from_before_the_leader_failed) {
+  EXPECT_EQ(mode_of({.barrier_wait_ms = 1000}, {kServing, kElecting}), ServiceMode::normal);
+  EXPECT_EQ(mode_of({.barrier_wait_ms = 1250}, {kServing, kElecting}), ServiceMode::withdrawn);
+}
+
 TEST(ServiceMode, waits_for_an_election) {
   EXPECT_EQ(mode_of(kCutOff, {kElecting, kDown}), ServiceMode::normal);
   EXPECT_EQ(mode_of({.knows_leader = true, .barrier_wait_ms = 10'000}, {kSilent, kDown}), ServiceMode::normal);
