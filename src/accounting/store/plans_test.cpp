@@ -47,6 +47,8 @@ class Plans : public ::testing::Test {
     writer.usage_writer().add("c", UsageOf::associations, acct::Period::hour, ids);
     writer.usage_writer().add("c", acct::Period::hour, clusters);
     writer.flush();
+    for (int i = 0; i < 1000; ++i)  // PostgreSQL uses no index for a table of one page
+      session.execute("INSERT INTO meta (name, value) VALUES (?, 0)", {"usage_closed:" + std::to_string(i)});
     session.commit();
     if (place_.kind == Place::Kind::mysql)
       session.query("ANALYZE TABLE jobs, steps, suspensions");

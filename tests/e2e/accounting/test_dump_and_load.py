@@ -40,7 +40,9 @@ def some_entities(seed):
     """Lines for sacctmgr that fill a new cluster."""
     chance, on = random.Random(seed), f"cluster=c{seed}"
     qos = [f"q{seed}x{number}" for number in range(3)]
-    lines = [f"add cluster c{seed} {some_limits(chance, COUNTS, AMOUNTS)}"]
+    refused = ("GrpWall", "GrpTRESMins", "GrpTRESRunMins")  # by sacctmgr, for a cluster
+    of_cluster = ([name for name in names if name not in refused] for names in (COUNTS, AMOUNTS))
+    lines = [f"add cluster c{seed} {some_limits(chance, *of_cluster)}"]
     for number, name in enumerate(qos):
         more = ["", "flags=denyonlimit,nodecay", "preemptmode=requeue", *(f"preempt={other}" for other in qos[:number])]
         lines.append(f"add qos {name} {chance.choice(more)} {some_limits(chance, QOS_COUNTS, QOS_AMOUNTS)}")

@@ -25,8 +25,11 @@ class Scripts(unittest.TestCase):
         c.gate("script")
         self.c = c.__enter__()
         self.addCleanup(c.__exit__)
-        self.jobs = [c.submit(option, script="srun echo $SLURM_JOB_ID >>ran")
+        self.jobs = [c.submit(option, script=c.gate("both") + "; srun echo $SLURM_JOB_ID >>ran")
                      for option in ("--requeue", "--no-requeue")]
+        # slurmctld starts no job on a node that is running an epilog.
+        wait_for(lambda: not c.squeue("%i", "-t", "pending"), 60, "the start of both jobs")
+        c.open_gate("both")
         wait_for(lambda: len(c.words("runs")) == 2, 60, "two scripts")
         return c
 
@@ -114,13 +117,13 @@ class Arrays(unittest.TestCase):
 
 def set_down_unnoticed(site):
     """flurmctld does not tell a silent node to terminate its jobs."""
-    for state in ("noresp", "down"):
+    for state in ("down",) if UNDER_SLURMCTLD else ("noresp", "down"):
         site.run("scontrol", "update", "nodename=n1", "state=" + state, "reason=test")
 
 
 class LateFailure(unittest.TestCase):
     def test_a_prolog_that_fails_after_the_job_has_moved(self):
-        c = self.enterContext(ConfiguredVariant("Prolog={etc}/prolog", nodes=2, scripts={
+        c = self.enterContext(ConfiguredVariant("Prolog={etc}/prolog", "ReturnToService=0", nodes=2, scripts={
             "prolog": '[ $SLURMD_NODENAME = n2 ] || { echo >waiting; flock -s fail.gate true; exit 1; }'}))
         c.gate("fail")
         job = c.submit(script="sleep 600")

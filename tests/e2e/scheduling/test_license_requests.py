@@ -45,7 +45,7 @@ class Requests(unittest.TestCase):
     @only_flurm
     def test_the_choice_is_exported_and_can_be_replaced(self):
         job = self.submit("a|b")
-        self.site.wait_text(f"slurm-{job}.out", "a\n")
+        self.site.wait_text(f"slurm-{job}.out", "a:1\n")  # RemoteFuzzyMatch adds the count
         self.site.refused("scontrol", "update", "job", job, "licenses=b|a")
         self.site.run("scontrol", "update", "job", job, "licenses=b:2")
         self.assertEqual(self.used(), ["0", "2"])
