@@ -301,6 +301,16 @@ bool expedites(const ClusterState& state, const Job& job) {
   return state.format >= kExpeditesRequeues && job.request->bitflags & model::job_bit::expedited_requeue;
 }
 
+namespace {
+
+/// A job that was cancelled before its start still has its dependencies when it is requeued.
+TimeS eligible_after_requeue(const ClusterState& state, const Job& job) {
+  if (job.priority == 0 || (state.format >= kEligibleAfterDependencies && !job.dependencies.empty())) return {};
+  return std::max(state.now, job.request->begin_time);
+}
+
+}  // namespace
+
 void start_over(const ClusterState& state, Job& job) {
   const Node* failed = job.launched ? nullptr : state.node(job.failed_node);
   const bool never_booted = failed && failed->asleep();  // no credential was made that would have to expire
@@ -330,7 +340,7 @@ void start_over(const ClusterState& state, Job& job) {
   job.start_time = job.end_time = job.suspend_time = job.resize_time = job.time_limit_signaled = job.preempt_time = {};
   job.suspended_s = job.ran_before_suspend_s = 0;
   job.controller_epilog = false;
-  job.eligible_time = job.priority == 0 ? TimeS{} : std::max(state.now, job.request->begin_time);
+  job.eligible_time = eligible_after_requeue(state, job);
   if (state.settings.requeue_wait_s == 0) return;
   if (job.request->begin_time <= state.now && !expedites(state, job) && !never_booted && !never_started)
     wait_a_while(state, job);
@@ -346,7 +356,7 @@ void wait_a_while(const ClusterState& state, Job& job) {
   job.request = std::move(request);
   if (job.priority == 0) return;
   job.reason = model::JobReason::begin_time;
-  job.eligible_time = job.request->begin_time;
+  job.eligible_time = eligible_after_requeue(state, job);
 }
 
 void give_nodes(ClusterState& state, const Job& job) {
