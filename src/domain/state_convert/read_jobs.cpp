@@ -140,8 +140,10 @@ void read_progress(const Reading& in, const slurm::Job& s, model::Job& job) {
   if (!job.state.pending()) return;
   job.end_time = {};
   job.start_awaited = s.batch_flag == 0 && s.alloc_resp_port != 0;
-  if (!job.dependencies.empty()) job.eligible_time = {};  // Slurm's field also holds the begin time
-  if (!job.eligible_time && job.priority != 0 && job.dependencies.empty()) job.eligible_time = job.submit_time;
+  if (job.priority == 0 || !job.dependencies.empty())
+    job.eligible_time = {};  // Slurm's field also holds the begin time
+  else if (!job.eligible_time)
+    job.eligible_time = job.submit_time;
 }
 
 Result<void> read_run(const Reading& in, const slurm::Job& s, state::AdoptedJob& into) {

@@ -106,14 +106,15 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
     job.priority = next_priority(state, command.request);
   }
   const bool later = command.request.begin_time > state.now;
-  if (later && (job.dependencies.empty() || state.format < kEligibleAfterDependencies)) {
+  const bool is_free = job.priority != 0 && job.dependencies.empty();
+  if (later && (is_free || state.format < kEligibleAfterDependencies)) {
     job.eligible_time = command.request.begin_time;
-  } else if (job.priority != 0 && job.dependencies.empty()) {
+  } else if (is_free) {
     job.eligible_time = state.now;
   }
   if (job.priority != 0) job.partition = by_tier(state, job.partition);
   if (job.priority != 0 && !job.dependencies.empty()) job.reason = JobReason::dependency;
-  if (job.priority != 0 && job.dependencies.empty() && later) job.reason = JobReason::begin_time;
+  if (is_free && later) job.reason = JobReason::begin_time;
   job.accrue_time = accrues_from(state, job);
   job.last_sched_eval = state.now;
   const bool waits = !job.dependencies.empty();
