@@ -1,4 +1,4 @@
-// state/reservation_rules.hpp — what the deletion of a reservation means for the records of its jobs.
+// state/reservation_rules.hpp — what the end or deletion of a reservation means for its jobs and their records.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -10,6 +10,9 @@ namespace flurm::state {
 /// Finished jobs forget a deleted reservation too, so that they can be requeued. A user's hold is replaced, and jobs
 /// keep their eligible times and accounting records.
 inline constexpr std::uint16_t kDetachesAllJobs = 18;
+
+/// ResvOverRun counts from the end of the occurrence in which a job started, even if later ones have ended too.
+inline constexpr std::uint16_t kOverrunsOwnOccurrence = 18;
 
 /// Whether a job was changed by the deletion of its reservation, which its accounting record should still name.
 /// A pending job that can run without it needs a new record.

@@ -148,6 +148,33 @@ TEST(Reservation, jobs_end_with_it_and_it_goes) {
   EXPECT_FALSE(reservations_due(w.state, w.now, 0));
 }
 
+TEST(Reservation, an_overrun_counts_from_the_occurrence_in_which_the_job_started) {
+  constexpr std::int64_t kOverRunS = 2 * 3600;
+  ReservedWorld w;
+  w.use_newest_format();
+  Reservation hourly = w.draft("a", {0});
+  hourly.flags = flag::hourly;
+  hourly.end = hourly.start + 1800;
+  w.put(hourly);
+  const JobId job = w.submit_in("a");
+  UpdateJobs longer{.targets = {{.job = job, .tasks = {}}}, .by_operator = true};
+  longer.time_limit = 600;
+  w.run(longer);
+  ASSERT_TRUE(w.starts(job, 0, "a"));
+  for (int occurrence = 0; occurrence < 3; ++occurrence) {
+    Reservation next = *w.state.reservation("a");
+    w.now = next.end;
+    next.start = next.start + 3600;
+    next.end = next.end + 3600;
+    w.run(PutReservation{.reservation = next, .replaces = next.version, .moved_only = true, .next_occurrence = true});
+    w.run(Tick{kOverRunS});
+    EXPECT_EQ(w.shown(job), "RUNNING");
+  }
+  w.now = hourly.end + kOverRunS + 1;
+  w.run(Tick{kOverRunS});
+  EXPECT_EQ(w.at(job).state.base, model::JobBase::timeout);
+}
+
 TEST(Reservation, waiting_jobs_are_held_when_it_is_over) {
   ReservedWorld w;
   w.put(w.draft("a", {0}));

@@ -70,7 +70,11 @@ bool outstays(const ClusterState& state, const Job& job, TimeS now, std::int64_t
   const Reservation* own = state.reservation(job.reservation);
   if (!own || !own->binds()) return false;
   const bool is_of_earlier_occurrence = job.start_time < own->previous_end && own->previous_end <= now;
-  return (is_of_earlier_occurrence ? own->previous_end : own->end) + over_run_s < now;
+  if (!is_of_earlier_occurrence) return own->end + over_run_s < now;
+  const std::int64_t period_s = own->has(flag::hourly) ? 3600 : own->has(flag::weekly) ? 7 * 86400 : 86400;
+  const std::int64_t later_occurrences =
+      state.format >= kOverrunsOwnOccurrence ? (own->previous_end - job.start_time - 1) / period_s : 0;
+  return own->previous_end + (over_run_s - later_occurrences * period_s) < now;
 }
 
 enum class Transition : std::uint8_t { nothing, used, idle, over };
