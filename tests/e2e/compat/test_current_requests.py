@@ -57,6 +57,14 @@ class CurrentRequests(unittest.TestCase):
         wait_for(lambda: "PENDING" in self.site.run("scontrol", "show", "step", job), 30, "the pending step")
         self.assertEqual(self.site.try_run("sstat", "-aj", job).stderr, "")
 
+    @since("26.05")
+    def test_gpus_per_task_that_sbatch_did_not_export(self):
+        """As in a job from slurmrestd."""
+        job = self.site.submit("-H", "-N1", "-n2", script="srun printenv CUDA_VISIBLE_DEVICES | sort | xargs")
+        self.site.run("scontrol", "update", "job", job, "TresPerTask=gres/gpu=1")
+        self.site.run("scontrol", "release", job)
+        self.site.wait_text(f"slurm-{job}.out", "0 1\n")
+
     def test_sbcast_without_an_allocation(self):
         words = ("sbcast", "--no-allocation", "--nodelist=n2", "/etc/passwd", self.site.work + "/copy")
         self.site.refused(*words, user="nobody")

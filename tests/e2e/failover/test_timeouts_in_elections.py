@@ -7,7 +7,7 @@ from harness.cluster import wait_for
 from harness.hosts.case import SiteTest, main
 from harness.hosts.common import SLURMD_TIMEOUT, children, send
 from harness.hosts.faults import cut
-from harness.hosts.site import hosts, hosts_of, leader
+from harness.hosts.site import hosts, hosts_of, leader, login
 
 
 class Timeouts(SiteTest):
@@ -23,6 +23,18 @@ class Timeouts(SiteTest):
         with cut([hosts["n2"]], hosts_of("ctl")):
             wait_for(both_ended, 150, "the end of both jobs")
         wait_for(lambda: self.run_client("sinfo", "-ho%t") == "idle", 90, "idle nodes")
+
+    def test_frequent_elections_are_reported(self):
+        def is_reported():
+            frozen = leader()
+            frozen.kill(signal.SIGSTOP)
+            time.sleep(4)  # longer than any election timeout
+            frozen.kill(signal.SIGCONT)
+            wait_for(leader, 30, "a leader")
+            time.sleep(1)
+            return "the leader changes often" in login().run("flurm", "health").out
+
+        wait_for(is_reported, 120, "the health report of frequent elections")
 
     def outlasts(self, job):
         time.sleep(SLURMD_TIMEOUT + 10)

@@ -42,7 +42,7 @@ SETUP = ("add qos high priority=10", "add qos low", "add account phys,chem descr
          "add user games account=chem")
 RESERVATION_FLAGS = ("maint", "ignore_jobs", "overlap", "flex", "magnetic", "daily", "weekly", "weekday", "weekend",
                      "hourly", "any_nodes", "static_alloc", "part_nodes", "replace", "replace_down", "time_float",
-                     "no_hold_jobs_after", "purge_comp=30:00", "user_delete", "license_only")
+                     "no_hold_jobs_after", "purge_comp=30:00", "user_delete", "license_only", "force_start")
 RECONFIGURED = ("MinJobAge=1800", "MinJobAge=88200", "Licenses=solver:1", "Licenses=solver:3", "OverTimeLimit=60",
                 "-OverTimeLimit", "JobRequeue=0", "JobRequeue=1", "EnforcePartLimits=ALL", "EnforcePartLimits=NO",
                 "ResvOverRun=60", "MaxArraySize=3", "PartitionName=extra Nodes=n3", "PartitionName=extra Nodes=n[1-2]",
@@ -220,9 +220,10 @@ class Generator:
     def create_reservation(self) -> Iterator[str]:
         self.reservations += 1
         flags = self.random.sample(RESERVATION_FLAGS + RESERVATION_FLAGS[:6] * 2, self.random.choice((0, 1, 1, 2)))
-        flags += ["ignore_jobs"] * self.chance(0.4)
+        flags += ["ignore_jobs"] * self.chance(0.4) + ["daily"] * ("force_start" in flags)
         start = self.random.choice((-30, -30, 90, 90, 330, 1470))
-        words = [f"reservation=r{self.reservations}", "start=now" if start < 0 else f"start={{+{start}}}",
+        words = [f"reservation=r{self.reservations}",
+                 "start=now" if start < 0 and "force_start" not in flags else f"start={{{start:+}}}",
                  f"end={{+{start + self.random.choice((120, 240, 600, 1380, 12000))}}}",
                  self.pick(*["nodes=" + self.nodes()] * 4, "nodes=ALL", "nodecnt=" + self.pick(1, 1, 2, 4),
                            "nodes=n3 licenses=solver:1"),
@@ -235,7 +236,7 @@ class Generator:
         if reservations := self.rows("reservation"):
             verb, change = self.random.choice((("delete", ""), ("update", self.pick(
                 "nodes=" + self.nodes(), "users+=" + self.name(USERS), "users-=" + self.name(USERS),
-                "end={+" + self.pick(150, 1590) + "}", "start={+90}", "nodecnt=" + self.pick(1, 2),
+                "end={+" + self.pick(150, 1590) + "}", "start={+90}", "nodecnt=" + self.pick(1, 2), "skip",
                 f"flags{self.pick('+', '-')}={self.pick(*RESERVATION_FLAGS[:9])}"))))
             yield f"root: scontrol {verb} reservation={self.name(reservations)} {change}".strip()
 

@@ -259,8 +259,11 @@ def check_logs():
                 host.log()):
             find("ANOMALY", "a crash or corruption was logged", f"{host.name}: {line}")
     print("warnings logged:", dict(events.most_common(25)))
-    print("leaders elected:",
-          sum(len(re.findall(r"ctld\.leadership leads=(?:1|true|yes)", h.log())) for h in hosts_of("ctl")))
+    print("leaders elected:", elections())
+
+
+def elections():
+    return sum(len(re.findall(r"ctld\.leadership leads=(?:1|true|yes)", h.log())) for h in hosts_of("ctl"))
 
 
 def ordinary_failures():
