@@ -13,8 +13,8 @@ set(FLURM_LESS_OPTIMIZED "" CACHE STRING "A cheaper optimization level for tests
 
 # Enforces USES, DEPS and PURE before any library is compiled.
 file(GLOB_RECURSE layered CONFIGURE_DEPENDS src/*.cpp src/*.hpp src/*.def src/*.cmake)
-add_custom_command(OUTPUT layering.checked DEPENDS ${layered} tools/layering.py
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/layering.py ${CMAKE_SOURCE_DIR}
+add_custom_command(OUTPUT layering.checked DEPENDS ${layered} tools/layering.py tools/cpp_text.py
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/tools/layering.py ${CMAKE_SOURCE_DIR}
   COMMAND ${CMAKE_COMMAND} -E touch layering.checked COMMENT "Checking the dependencies between libraries" VERBATIM)
 # Confines the system calls with which root could do a user's work.
 add_custom_command(OUTPUT system_calls.checked DEPENDS ${layered} src/system_calls.txt tools/system_calls.py tools/cpp_text.py

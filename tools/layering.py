@@ -13,7 +13,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+from cpp_text import is_test
+
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*["<]([^">\n]+)', re.M)
+
+RELEASE_CONSTANT = re.compile(r"\bv\d\d_\d\d\b|slurm_releases")
+COMPARED_CLIENT = re.compile(r"(\.|->)client_version\s*[<>]")
+FOLLOW_CLIENT_RULES = ("acct", "admission", "sched", "state")
 
 
 class Library(NamedTuple):
@@ -77,11 +83,23 @@ def check_includes(root: Path, table: dict[str, Library]) -> Iterator[str]:
                     yield f"{path.relative_to(root)}: {name} must not include {header}: {first} is not in its DEPS"
 
 
+def check_releases(root: Path, table: dict[str, Library]) -> Iterator[str]:
+    """What depends on the release of a job's client has a name, and a place in one table."""
+    for name, library in table.items():
+        for path in sorted(library.directory.rglob("*.?pp")):
+            if is_test(str(path)):
+                continue
+            text = path.read_text(encoding="utf-8", errors="replace")
+            found = COMPARED_CLIENT.search(text) or (name in FOLLOW_CLIENT_RULES and RELEASE_CONSTANT.search(text))
+            if found:
+                yield f"{path.relative_to(root)}: {found[0]} tests a release; name a rule in model/client_rules.hpp"
+
+
 def check(root: Path) -> list[str]:
     table = libraries(root)
     if not table:
         return [f"no libraries found in {root}/src"]
-    return [*check_dependencies(root, table), *check_includes(root, table)]
+    return [*check_dependencies(root, table), *check_includes(root, table), *check_releases(root, table)]
 
 
 if __name__ == "__main__":

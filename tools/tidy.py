@@ -121,7 +121,9 @@ def run(root):
 def self_test():
     """Each entry: a file that breaks a rule, and a part of what must be said. The tree without it is clean."""
     clean = {
-        "src/groups.cmake": "flurm_group(common LIBRARIES base io)\nflurm_group(domain USES common LIBRARIES conf)\n",
+        "src/groups.cmake": "flurm_group(common LIBRARIES base io)\n"
+                            "flurm_group(domain USES common LIBRARIES conf sched)\n",
+        "src/domain/sched/library.cmake": "flurm_library(NAME sched PURE DEPS base)\n",
         "src/common/base/library.cmake": "flurm_library(NAME base)\n",
         "src/domain/conf/library.cmake": "flurm_library(NAME conf PURE DEPS base EXTERNAL x)\n",
         "src/common/io/library.cmake": "flurm_library(NAME io DEPS base)\n",
@@ -148,6 +150,8 @@ def self_test():
         ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nstd::ifstream f;\n", "files"),
         ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nstd::unordered_map<int, int> m;\nvoid f() { for (auto& x : m) g(x); }\n",
          "must not iterate"),
+        ("src/domain/sched/b.cpp", "// sched/b.cpp — x.\nbool b = version < wire::v26_05;\n", "tests a release"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nbool b = r.client_version >= first;\n", "tests a release"),
         ("src/domain/conf/b.cpp", "int x;\n", "without a comment"),
         ("src/domain/conf/b.cpp", "// conf/c.cpp — x.\n", "names conf/c.cpp"),
         ("tests/x.py", "import os\n", "without a comment"),

@@ -12,7 +12,6 @@
 #include "base/hostlist.hpp"
 #include "base/sharing_words.hpp"
 #include "base/sluid.hpp"
-#include "base/slurm_releases.hpp"
 #include "exec/environment.hpp"
 #include "exec/user_process.hpp"
 #include "io/clock.hpp"
@@ -24,6 +23,7 @@
 #include "leader/mail.hpp"
 #include "leader/reservation_scripts.hpp"
 #include "leader/shipment.hpp"
+#include "model/client_rules.hpp"
 #include "translate/allocation.hpp"
 #include "translate/cred.hpp"
 #include "translate/sharing.hpp"
@@ -137,11 +137,14 @@ exec::Environment script_environment(const state::ClusterState& state, const mod
   set_unless_empty(env, "SLURM_JOB_CONSTRAINTS", r.features);
   set_unless_empty(env, "SLURM_JOB_STDERR", r.std_err);
   set_unless_empty(env, "SLURM_JOB_STDIN", r.std_in);
-  set_unless_empty(env, "SLURM_JOB_STDOUT", r.client_version >= wire::v25_05 ? job.std_out_pattern() : r.std_out.str());
+  set_unless_empty(
+      env, "SLURM_JOB_STDOUT",
+      model::follows(r, model::ClientRule::shows_default_output) ? job.std_out_pattern() : r.std_out.str());
   const Sharing sharing = sharing_of(state, job);
   env.set("SLURM_JOB_EXCLUSIVE", sharing.exclusive_word());
+  const bool is_separate = model::follows(r, model::ClientRule::separates_exclusive);
   env.set("SLURM_JOB_OVERSUBSCRIBE",
-          r.client_version >= wire::v26_05 ? sharing.oversubscribe_word() : shared_word(shown_shared(state, job)));
+          is_separate ? sharing.oversubscribe_word() : shared_word(shown_shared(state, job)));
   set_unless_empty(env, "SLURM_JOB_WORK_DIR", r.work_dir);
   return env;
 }

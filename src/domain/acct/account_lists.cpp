@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 
 namespace flurm::acct {
 namespace {
@@ -23,7 +23,7 @@ std::uint32_t assoc_for_partition(const Books& books, const model::Partition& pa
   const bool allows_all = partition.allow_accounts.empty() || same_word(partition.allow_accounts, "all");
   const std::string& list = allows_all ? partition.deny_accounts : partition.allow_accounts;
   // 22.05 knows no subaccounts here, but the choice of a client must not lift a denial.
-  if (list.empty() || (!allows_all && job.client_version < wire::v23_02)) return assoc;
+  if (list.empty() || (!allows_all && !model::follows(job, model::ClientRule::allows_subaccounts))) return assoc;
   const Assoc* listed = nearest_listed(books, books.assocs().find(assoc), split_names(list));
   return listed != nullptr ? listed->id : assoc;
 }

@@ -8,8 +8,8 @@
 #include "acct/claim.hpp"
 #include "acct/policy.hpp"
 #include "base/hostlist.hpp"
-#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "model/tres.hpp"
 #include "state/format.hpp"
@@ -34,9 +34,9 @@ const model::Partition* open_or_alternate(const state::ClusterState& state, cons
 }
 
 /// Whether a job that exceeds this limit of its partition is still rejected if no nodes could run it.
-/// Source: slurm 24.11, 26.05 src/slurmctld/job_mgr.c _select_nodes_base().
 bool checks_nodes_despite(Errc limit, const model::JobRequest& request, bool several_partitions) {
-  if (request.client_version < wire::v26_05) return several_partitions || request.client_version >= wire::v23_02;
+  if (!model::follows(request, model::ClientRule::only_time_or_memory_checks_nodes))
+    return several_partitions || model::follows(request, model::ClientRule::limit_checks_nodes);
   return limit == Errc::invalid_time_limit || limit == Errc::invalid_task_memory;
 }
 
@@ -149,7 +149,8 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
                                : Result<void>(fail(code, "partition {}", partition->name));
     fits_one = fits_one || here;
     if (!here) refusal = std::move(here);
-    const bool skips_partition = code == Errc::job_missing_required_partition_group && model::has_current_client(request);
+    const bool skips_partition = code == Errc::job_missing_required_partition_group &&
+                                 model::follows(request, model::ClientRule::group_skips_partition);
     const bool bars_job = !let_in && !skips_partition && code != Errc::invalid_qos && code != Errc::invalid_account;
     if (!refusal && (enforce == enforce_part_limits::all || (bars_job && enforce == enforce_part_limits::any))) break;
     if (fits_one && enforce == enforce_part_limits::any) refusal = {};

@@ -10,6 +10,7 @@
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "model/bounds.hpp"
+#include "model/client_rules.hpp"
 #include "model/dependency.hpp"
 #include "model/job_defaults.hpp"
 #include "model/job_size.hpp"
@@ -97,9 +98,9 @@ class Checker {
     const TimeS deadline = request_.deadline, now = context_.now;
     if (!deadline) return {};
     if (deadline < now) return fail(Errc::invalid_time_limit, "the deadline has passed");
-    const bool is_current = model::has_current_client(request_);
-    const std::int64_t available_s = deadline - (is_current ? std::max(now, request_.begin_time) : now);
-    const bool needs_limit = is_current && request_.time_min == 0 && job_.time_limit < kNoVal32;
+    const bool includes_limit = model::follows(request_, model::ClientRule::deadline_includes_time_limit);
+    const std::int64_t available_s = deadline - (includes_limit ? std::max(now, request_.begin_time) : now);
+    const bool needs_limit = includes_limit && request_.time_min == 0 && job_.time_limit < kNoVal32;
     if (available_s < (needs_limit ? std::int64_t{job_.time_limit} * 60 : 0))
       return fail(Errc::invalid_time_limit, "the job cannot end before its deadline");
     if (available_s < std::int64_t{request_.time_min} * 60)

@@ -2,9 +2,9 @@
 #include "admission/job_options.hpp"
 
 #include <charconv>
-#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "fmt/ranges.h"
+#include "model/client_rules.hpp"
 #include "state/step_ports.hpp"
 
 namespace flurm::ctld {
@@ -28,7 +28,7 @@ Result<void> check_job_options(const wire::JobDesc& desc, const model::JobReques
   if (desc.req_context) return fail(Errc::einval, "--context is not implemented");
   if (desc.container_type && !desc.container_type->ends_with("oci"))
     return fail(Errc::einval, "only OCI containers are implemented");
-  if (request.client_version >= wire::v24_11 && request.warn_flags & kill_flag::job_resv &&
+  if (model::follows(request, model::ClientRule::signal_needs_preemption) && request.warn_flags & kill_flag::job_resv &&
       config.preempt_mode == preempt_mode::off)
     return fail(Errc::preemption_required, "--signal=R: requires a PreemptMode");
   // Sampling enforces memory limits, so a job must not slow it down.

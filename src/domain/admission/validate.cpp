@@ -9,9 +9,9 @@
 
 #include "admission/checks.hpp"
 #include "admission/job_options.hpp"
-#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "conf/values.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_defaults.hpp"
 #include "model/job_size.hpp"
 #include "state/format.hpp"
@@ -117,9 +117,10 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   FLURM_TRY(job.request, job_request(desc, state.settings, &first));
   model::JobRequest& request = job.request;
   request.client_version = from.version;
-  request.any_reservation =
-      from.version >= wire::v23_11 && (request.user_id == 0 || request.user_id == state.settings.slurm_user);
-  if (model::has_current_client(request) && !desc.argv.empty()) request.command = desc.argv.front();
+  request.any_reservation = model::follows(request, model::ClientRule::root_uses_any_reservation) &&
+                            (request.user_id == 0 || request.user_id == state.settings.slurm_user);
+  if (model::follows(request, model::ClientRule::shows_script_path) && !desc.argv.empty())
+    request.command = desc.argv.front();
   FLURM_TRY_VOID(normalize_nodes(request, desc));
   normalize_cpus(request);
   if (!request.node_counts.empty() && state.format < state::kHasNodeCountLists)

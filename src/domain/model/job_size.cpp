@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 #include "model/gres_request.hpp"
 #include "model/job_defaults.hpp"
 #include "model/step.hpp"
@@ -33,20 +33,20 @@ void multiply_cpus(JobSize& size, const JobRequest& r, std::uint64_t factor) {
 
 /// --mem is worth `cpus` CPUs on each node: they are divided among the tasks. Unlike in Slurm, a task never loses CPUs.
 void raise_node_cpus(JobSize& size, const JobRequest& r, std::uint16_t cpus) {
-  const bool current = has_current_client(r), per_node = has_tasks_per_node(r);
+  const bool raises_job = follows(r, ClientRule::memory_raises_job_cpus), per_node = has_tasks_per_node(r);
   size.pn_min_cpus = cpus;
-  if (current) size.min_cpus = std::max<std::uint32_t>(size.min_cpus, cpus);
-  if (!current && !per_node) return;
+  if (raises_job) size.min_cpus = std::max<std::uint32_t>(size.min_cpus, cpus);
+  if (!raises_job && !per_node) return;
   const std::uint64_t nodes = per_node ? 1 : std::max(minimum_nodes(r), 1U);
   const std::uint32_t all_tasks = task_count(r, minimum_nodes(r));
   const std::uint64_t tasks = per_node ? r.ntasks_per_node : std::max<std::uint64_t>(all_tasks, nodes);
   const std::uint16_t per_task = count16(divided_up(cpus * nodes, tasks), 1);
   if (r.ntasks_per_tres != 0 && all_tasks != 0)  // min_cpus may be that of an --ntasks that was overridden
     size.min_cpus = std::min(size.min_cpus, count32(tasks, std::max(per_task, size.cpus_per_task)));
-  if (current && !per_node && !r.overcommit && r.max_nodes == 1) size.pn_min_cpus = count16(per_task, tasks);
+  if (raises_job && !per_node && !r.overcommit && r.max_nodes == 1) size.pn_min_cpus = count16(per_task, tasks);
   if (per_task < size.cpus_per_task || (per_task == size.cpus_per_task && r.max_nodes != r.min_nodes)) return;
   size.cpus_per_task = per_task;
-  if (current) size.pn_min_cpus = count16(per_task * tasks / nodes, 1);
+  if (raises_job) size.pn_min_cpus = count16(per_task * tasks / nodes, 1);
   // Where all nodes have the same tasks, their minimum implies the total.
   if (!per_node && all_tasks != 0) size.min_cpus = tasks % nodes == 0 ? size.pn_min_cpus : count32(tasks, per_task);
 }
@@ -71,8 +71,6 @@ std::uint64_t gpus_per_task(const JobRequest& r, const Settings& settings) {
 
 }  // namespace
 
-bool has_current_client(const JobRequest& request) { return request.client_version >= wire::v23_02; }
-
 bool tasks_follow_nodes(const JobRequest& request) {
   if (!has_tasks_per_node(request)) return false;
   // `scontrol update NumTasks=` changes the count without setting the flag.
@@ -81,8 +79,7 @@ bool tasks_follow_nodes(const JobRequest& request) {
 }
 
 bool gets_partial_nodes(const JobRequest& request) {
-  return has_current_client(request) && request.client_version < wire::v26_05 && has_tasks_per_node(request) &&
-         !tasks_follow_nodes(request);
+  return follows(request, ClientRule::partial_nodes) && has_tasks_per_node(request) && !tasks_follow_nodes(request);
 }
 
 std::uint32_t task_count(const JobRequest& request, std::size_t nodes) {
@@ -101,7 +98,7 @@ std::vector<std::uint32_t> listed_node_counts(const JobRequest& request) {
 
 bool lists_nodes_of_tasks(const JobRequest& request) {
   return (request.task_dist & task_dist::base_mask) == task_dist::arbitrary && !request.req_nodes.empty() &&
-         !request.overcommit && has_current_client(request);
+         !request.overcommit && follows(request, ClientRule::arbitrary_lists_tasks);
 }
 
 std::uint32_t count32(std::uint64_t a, std::uint64_t b) {

@@ -10,15 +10,11 @@
 
 namespace flurm::model {
 
-/// Whether the job was submitted by a client of 23.02 or later. Where the releases size a job differently, it is sized
-/// as by Slurm 24.11, and any other job as by 22.05.
-bool has_current_client(const JobRequest& request);
-
 /// --ntasks-per-node without --ntasks: the job has that many tasks on however many nodes it gets.
 /// JobRequest::num_tasks is then the count for the minimum number of nodes, or unset.
 bool tasks_follow_nodes(const JobRequest& request);
 
-/// `-n5 --ntasks-per-node=2` gets 5 CPUs from Slurm 24.11 (true), and 6 from 22.05 and 26.05.
+/// A node with fewer tasks than --ntasks-per-node gets fewer CPUs.
 bool gets_partial_nodes(const JobRequest& request);
 
 /// The job's tasks on an allocation of `nodes` nodes; 0 if the request does not say.

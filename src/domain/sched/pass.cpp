@@ -468,7 +468,7 @@ std::string Pass::scattered_nodes(const Shape& shape) const {
 
 std::string Pass::unavailable_nodes(const Shape& shape) const {
   Bitmap nodes = cluster_.partitions()[shape.partition].nodes;
-  nodes.and_not(shape.demand.is_current() ? inventory_.usable() : available_);
+  nodes.and_not(shape.demand.follows(ClientRule::awaited_nodes_are_available) ? inventory_.usable() : available_);
   if (shape.required.size() != 0) nodes &= shape.required;
   if (nodes.none()) return "ReqNodeNotAvail, May be reserved for other job";
   return "ReqNodeNotAvail, UnavailableNodes:" + cluster_.hostlist(nodes);

@@ -8,8 +8,8 @@
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
 #include "acct/relative_qos.hpp"
-#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 #include "state/format.hpp"
 #include "state/usage.hpp"
 #include "state/time_limit.hpp"
@@ -248,7 +248,7 @@ Result<void> sum_within_submit_limits(const ClusterState& state, const std::vect
   for (const JobId id : components) {
     const model::Job& job = *state.job(id);
     const model::Partition* partition = state.partition(split_names(job.partition).front());
-    by_sum = job.request->client_version < wire::v26_05;
+    by_sum = !model::follows(*job.request, model::ClientRule::components_checked_apart);
     acct::Claimant& claim = claims.emplace_back(acct::claimant(job, acct::partition_qos(*state.books, partition)));
     claim.tres = requested_tres(state, *job.request, job.buffer.get(), partition);
     if (partition && !by_sum) claim.time_limit = model::time_limit_in(job, *partition);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "state/edit.hpp"
 #include "state/federation.hpp"
@@ -272,7 +273,7 @@ void bind_dependencies(const ClusterState& state, std::vector<Dependency>& depen
 
 Result<void> check_targets_known(const ClusterState& state, const model::JobRequest& request,
                                  const std::vector<Dependency>& dependencies) {
-  if (state.format < kKeepsTaskResults || !model::has_current_client(request)) return {};
+  if (state.format < kKeepsTaskResults || !model::follows(request, model::ClientRule::dependency_must_exist)) return {};
   for (const Dependency& each : dependencies) {
     if (each.type != Dependency::Type::after_ok && each.type != Dependency::Type::after_not_ok) continue;
     if (is_slurms(state, each.job) || state.federation.sibling(model::origin_of(each.job))) continue;

@@ -5,6 +5,7 @@
 
 #include "base/crash_context.hpp"
 #include "base/sluid.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "state/accounting.hpp"
 #include "state/accrual.hpp"
@@ -104,7 +105,9 @@ void heed_exit_code(const ClusterState& state, Job& job) {
   if (!job.request->batch || !job.state.ended() || job.state.base == JobBase::cancelled) return;
   if (job.fed && model::origin_of(job.id) != state.federation.self) return;  // its origin decides
   constexpr std::uint16_t kHonorsNoRequeue = 15;
-  if (state.format >= kHonorsNoRequeue && !job.requeue_allowed && model::has_current_client(*job.request)) return;
+  if (state.format >= kHonorsNoRequeue && !job.requeue_allowed &&
+      model::follows(*job.request, model::ClientRule::no_requeue_overrides_exit))
+    return;
   const std::uint32_t code = job.exit_code >> 8 & 0xff;
   if (code != 0 && job.requeue_allowed && expedites(state, job)) {
     job.state.flags |= job_flag::requeue | job_flag::expediting;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "state/cluster_state.hpp"
 
@@ -31,7 +32,8 @@ inline bool misses_deadline(const ClusterState& state, const model::Job& job, Ti
   const model::JobRequest& request = *job.request;
   if (!job.state.pending() || !request.deadline || job.runs_elsewhere()) return false;
   if (job.misses_deadline(now)) return true;
-  if (state.format < kExpiresHeldJobs || !model::has_current_client(request)) return false;
+  if (state.format < kExpiresHeldJobs || !model::follows(request, model::ClientRule::deadline_ends_held_jobs))
+    return false;
   const bool has_minimum = request.time_min != 0 && request.time_min != kNoVal32;
   const std::uint32_t minutes = has_minimum ? request.time_min : job.time_limit;
   return minutes < kNoVal32 && request.deadline < now + std::int64_t{minutes} * 60;

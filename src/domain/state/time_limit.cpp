@@ -8,6 +8,7 @@
 
 #include "acct/claim.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "state/accounting.hpp"
 #include "state/edit.hpp"
@@ -59,7 +60,8 @@ void renew_time_limit(const ClusterState& state, model::Job& job) {
   if (!has_implied_time_limit(state, job)) return;
   const std::uint32_t before = job.time_limit;
   imply_time_limit(state, *books_with_absolute_limits(state), job);
-  if (job.time_limit == kNoVal32 && !model::has_current_client(*job.request)) job.time_limit = before;
+  if (job.time_limit == kNoVal32 && !model::follows(*job.request, model::ClientRule::requeue_renews_time_limit))
+    job.time_limit = before;
 }
 
 void follow_partition_qos(ClusterState& state, const decltype(ClusterState::partitions)& before) {

@@ -11,6 +11,7 @@
 #include "codec/unpack.hpp"
 #include "conf/lines.hpp"
 #include "fmt/format.h"
+#include "model/client_rules.hpp"
 #include "model/job_attributes.hpp"
 #include "model/licenses.hpp"
 #include "state/pending_rules.hpp"
@@ -225,7 +226,7 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   }
   m.constraints = r.features;
   m.std_out = job.std_out_pattern();
-  if (r.batch && r.std_out.empty() && r.client_version >= wire::v24_05 && r.client_version < wire::v25_05)
+  if (r.batch && r.std_out.empty() && model::follows(r, model::ClientRule::records_absolute_output))
     m.std_out = r.work_dir.str() + "/" + m.std_out;
   if (c.no_stdio) m.std_in = m.std_out = m.std_err = "";
   m.db_index = record_number(job, c);
@@ -279,9 +280,9 @@ wire::DbdJobComplete job_end_record(const Report& report, const RecordContext& c
   m.db_index = record_number(job, c);
   m.derived_ec = job.derived_exit_code;
   m.end_time = std::max(job.end_time, job.resize_time);
-  // As for a job that is not requeued. Source: slurm 24.11 src/slurmctld/job_mgr.c kill_running_job_by_node_ptr().
   const bool lost_run = job.state.has(model::job_flag::requeue) && lost_a_node(job);
-  m.exit_code = lost_run && model::has_current_client(*job.request) ? 1 : job.exit_code;
+  m.exit_code =
+      lost_run && model::follows(*job.request, model::ClientRule::node_failure_sets_exit_code) ? 1 : job.exit_code;
   if (c.store_extra) m.extra = job.request->extra;
   m.failed_node = job.failed_node;
   m.job_id = job.id.v;

@@ -5,6 +5,7 @@
 #include <bit>
 
 #include "base/slurm_releases.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "sched/steps/task_layout.hpp"
 #include "translate/cred.hpp"
@@ -38,17 +39,18 @@ std::string tasks_per_node(const state::ClusterState& state, const model::Job& j
   const std::uint32_t tasks = model::task_count(*job.request, slots.size());
   if (tasks == 0 || slots.empty()) return run_lengths(slots);
   const model::JobRequest& r = *job.request;
+  const bool is_distributed = model::follows(r, model::ClientRule::exports_tasks_per_node);
   return run_lengths(
       sched::task_counts({.slots = std::move(slots),
                           .num_tasks = tasks,
-                          .task_dist = r.client_version >= wire::v26_05 ? r.task_dist : model::task_dist::block,
+                          .task_dist = is_distributed ? r.task_dist : model::task_dist::block,
                           .plane_size = r.plane_size,
                           .pack_nodes = packed,
                           .node_of_task = {}}));
 }
 
 std::string node_aliases(const state::ClusterState& state, const model::Job& job) {
-  if (state.settings.power.cloud_dns || job.request->client_version >= wire::v23_11) return {};
+  if (state.settings.power.cloud_dns || model::follows(*job.request, model::ClientRule::omits_node_aliases)) return {};
   std::string out;
   for (const model::NodeShare& share : job.allocation->shares) {
     const model::Node* node = state.node(share.node);
@@ -92,7 +94,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   m.node_list = job.allocation->nodes;
   if (job.buffer)
     m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
-  if (r.client_version >= wire::v26_05)  // earlier clients compute it
+  if (model::follows(r, model::ClientRule::exports_tasks_per_node))
     m.environment.push_back("SLURM_TASKS_PER_NODE=" + tasks_per_node(state, job));
   m.alias_list = node_aliases(state, job);
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/slurm_releases.hpp"
+#include "model/client_rules.hpp"
 #include "sched/steps/step_place.hpp"
 #include "translate/allocation.hpp"
 #include "translate/gres.hpp"
@@ -50,15 +51,17 @@ wire::Cred job_cred(const state::ClusterState& state, const Job& job, const User
   cred.job_licenses = job.licenses();
   const Sharing sharing = sharing_of(state, job);
   cred.job_exclusive = sharing.exclusive;
-  cred.job_oversubscribe = r.client_version >= wire::v26_05 ? sharing.oversubscribe : shown_shared(state, job);
+  const bool is_separate = model::follows(r, model::ClientRule::separates_exclusive);
+  cred.job_oversubscribe = is_separate ? sharing.oversubscribe : shown_shared(state, job);
   // Beside job_exclusive, that value would mean job_oversubscribe::ok.
-  if (r.client_version < wire::v26_05 && cred.job_oversubscribe == job_shared::user) cred.job_exclusive = kNoVal16;
+  if (!is_separate && cred.job_oversubscribe == job_shared::user) cred.job_exclusive = kNoVal16;
   cred.job_restart_cnt = static_cast<std::uint16_t>(job.restart_count);
   cred.job_start_time = job.start_time;
   cred.job_end_time = job.end_time;
   cred.job_std_err = r.std_err;
   cred.job_std_in = r.std_in;
-  cred.job_std_out = r.client_version >= wire::v25_05 ? job.std_out_pattern() : r.std_out.str();
+  cred.job_std_out =
+      model::follows(r, model::ClientRule::shows_default_output) ? job.std_out_pattern() : r.std_out.str();
   cred.job_hostlist = job.allocation->nodes;
   cred.job_alias_list = node_aliases(state, job);
   if (job.allocation->imex_channel != 0) cred.imex_channels = {{.id = job.allocation->imex_channel}};

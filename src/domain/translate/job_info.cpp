@@ -6,6 +6,7 @@
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 #include "model/dependency.hpp"
 #include "model/gres_request.hpp"
 #include "model/job_attributes.hpp"
@@ -39,10 +40,11 @@ std::string node_names(const state::ClusterState& state, const std::vector<model
 /// Source: slurm 26.05 src/slurmctld/job_mgr.c _pack_node_cnt().
 void set_expected_nodes(const state::ClusterState& state, wire::JobInfo& info, const Job& job, LargestNodes& largest) {
   const JobRequest& r = *job.request;
-  const bool current = model::has_current_client(r);
+  const bool is_rounded = model::follows(r, model::ClientRule::shows_rounded_nodes);
   const std::uint32_t tasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
   const std::uint32_t most_nodes = r.ntasks_per_node == 0 ? tasks : (tasks + r.ntasks_per_node - 1) / r.ntasks_per_node;
-  info.max_nodes = r.max_nodes == 0 && r.client_version >= wire::v26_05 ? most_nodes : r.max_nodes;
+  info.max_nodes =
+      r.max_nodes == 0 && model::follows(r, model::ClientRule::tasks_imply_max_nodes) ? most_nodes : r.max_nodes;
   if (r.max_nodes == 0 && r.bitflags & model::job_bit::spread_job)
     info.max_nodes = std::min(tasks, static_cast<std::uint32_t>(state.nodes.size()));
   info.num_nodes = found_nodes(job);
@@ -53,8 +55,8 @@ void set_expected_nodes(const state::ClusterState& state, wire::JobInfo& info, c
   }
   const model::Partition* partition = tasks > 1 || info.cpus_per_task > 1 ? partition_of(state, job) : nullptr;
   std::uint32_t per_node = std::max((partition ? largest.cpus(state, *partition) : 1) / info.cpus_per_task, 1U);
-  if (info.cpus_per_task > 1) {  // 22.05 counts one more node if the tasks do not fill the last
-    info.num_nodes = std::max(tasks / per_node, r.min_nodes) + (!current && tasks % per_node != 0 ? 1 : 0);
+  if (info.cpus_per_task > 1) {
+    info.num_nodes = std::max(tasks / per_node, r.min_nodes) + (!is_rounded && tasks % per_node != 0 ? 1 : 0);
     return;
   }
   const bool by_cores = r.ntasks_per_core < kNoVal16 || state.settings.cr_type & cr_bit::one_task_per_core;
@@ -62,7 +64,7 @@ void set_expected_nodes(const state::ClusterState& state, wire::JobInfo& info, c
           by_cores && partition && !partition->nodes.empty() ? state.node(partition->nodes.front()) : nullptr)
     per_node = std::max(model::count32(node->core_count(), r.ntasks_per_core < kNoVal16 ? r.ntasks_per_core : 1), 1U);
   info.num_nodes = std::max((tasks + per_node - 1) / per_node, r.min_nodes);
-  if (current && !by_cores) info.max_nodes = std::max(info.max_nodes, info.num_nodes);
+  if (is_rounded && !by_cores) info.max_nodes = std::max(info.max_nodes, info.num_nodes);
 }
 
 /// Whether the job started with the default from its submission, which the configuration may have replaced since.
@@ -79,7 +81,7 @@ std::uint64_t shown_memory(const state::ClusterState& state, const Job& job, con
   if (r.bitflags & model::job_bit::memory_set) return size.pn_min_memory;
   if (!by_gres) return has_submitted_default(job) ? r.pn_min_memory : size.pn_min_memory;
   const bool found_nodes = was_scheduled(job) && job.reason != model::JobReason::bad_constraints;
-  if ((job.allocation || found_nodes) && !model::has_current_client(r)) return 0;
+  if ((job.allocation || found_nodes) && !model::follows(r, model::ClientRule::shows_no_trial)) return 0;
   const model::Partition* partition = partition_of(state, job);
   const std::uint64_t memory =
       partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : state.settings.def_mem_per_cpu;
@@ -191,7 +193,9 @@ void set_reason(wire::JobInfo& info, const Job& job) {
   info.state_reason = static_cast<std::uint32_t>(job.reason);
   if (job.reason == model::JobReason::imex_channels) info.state_desc = "NvidiaImexChannels";  // for clients before 25.11
   const int number = static_cast<int>(job.exit_code & 0x7f);
-  if (job.reason != model::JobReason::launch_failed || number == 0 || !model::has_current_client(*job.request)) return;
+  if (job.reason != model::JobReason::launch_failed || number == 0 ||
+      !model::follows(*job.request, model::ClientRule::shows_raised_signal))
+    return;
   info.state_reason = kRaisedSignal;
   info.state_desc = fmt::format("RaisedSignal:{}({})", number, strsignal(number));
 }
@@ -236,7 +240,7 @@ std::string gres_detail(const state::ClusterState& state, const Job& job, model:
   std::string text = model::gres_share_text(gres);
   const model::Node* node = state.node(id);
   if (!node || !model::is_shared_gres(gres.name) || gres.device_count == 0 ||
-      job.request->client_version < wire::v23_11)
+      !model::follows(*job.request, model::ClientRule::shows_shares_by_device))
     return text;
   for (const auto& pool :
        model::gres_pools(state.settings.gres_types, node->config.gres, node->gres_reported, node->core_count())) {
@@ -293,7 +297,8 @@ wire::JobResources shown_resources(const state::ClusterState& state, const Job& 
 std::string pending_partitions(const state::ClusterState& state, const Job& job) {
   const JobRequest& r = *job.request;
   const std::size_t comma = job.partition.rfind(',');
-  if (comma == std::string::npos || model::has_current_client(r) || !r.batch || r.trial_nodes == 0)
+  if (comma == std::string::npos || model::follows(r, model::ClientRule::shows_no_trial) || !r.batch ||
+      r.trial_nodes == 0)
     return job.partition;
   const model::Partition* accepted = partition_at_submission(state, job);
   if (!accepted || accepted == partition_of(state, job)) return job.partition;
@@ -356,9 +361,10 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   if (job.array) {
     info.array_job_id = job.array->array_job;
     info.array_task_id = job.array->task;
-    // Clients append the throttle to the task list themselves. 22.05 shows it only while tasks are pending.
+    // Clients append the throttle to the task list themselves.
     const model::Job* head = state.job(job.array->array_job);
-    if (head && head->array && (head->array->task == kNoVal32 || model::has_current_client(r)))
+    if (head && head->array &&
+        (head->array->task == kNoVal32 || model::follows(r, model::ClientRule::shows_throttle_after_start)))
       info.array_max_tasks = head->array->max_running;
     if (job.array->task == kNoVal32) info.array_task_str = job.array->pending.hex_mask();
   }

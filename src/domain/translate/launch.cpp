@@ -3,6 +3,7 @@
 
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
@@ -102,34 +103,36 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.std_err = r.std_err;
   m.std_in = r.std_in;
   m.std_out = version >= wire::v25_05 ? job.std_out_pattern() : r.std_out;  // slurmstepd of 26.05 dies without one
-  if (r.client_version >= wire::v25_11)
+  if (model::follows(r, model::ClientRule::file_names_use_node_name))
     for (std::string* pattern : {&m.std_in, &m.std_out, &m.std_err}) put_node_name(*pattern, job.batch_host);
   m.argv = job.payload->argv;
   m.spank_job_env = job.payload->spank_environment;
   m.environment = job.payload->environment.strings();
   for (const auto& [name, value] : request_variables(r)) set_variable(m.environment, name, value);
   // sbatch exports it, but slurmrestd does not, and scontrol may have changed it since.
-  if (r.ntasks_per_node != 0 && !job.het && model::has_current_client(r))
+  if (r.ntasks_per_node != 0 && !job.het && model::follows(r, model::ClientRule::exports_request))
     set_variable(m.environment, "SLURM_NTASKS_PER_NODE", std::to_string(r.ntasks_per_node));
   if (version >= wire::v26_05)  // its slurmd leaves this to the controller
     set_variable(m.environment, "SLURM_TASKS_PER_NODE", tasks_per_node(state, job));
   if (job.buffer)
     for (const std::string_view entry : job.buffer->environment)
       set_variable(m.environment, entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
-  if (r.client_version >= wire::v24_11)
+  if (model::follows(r, model::ClientRule::exports_oom_kill_step))
     set_variable(m.environment, "SLURM_OOM_KILL_STEP", "0");  // the node corrects it
   if (r.overcommit) set_variable(m.environment, "SLURM_OVERCOMMIT", "1");
   // Also here, because launches since 25.05 have no field for it; and never that of the job that submitted this one.
   std::erase_if(m.environment, [](const std::string& entry) { return entry.starts_with("SLURM_NODE_ALIASES="); });
   if (!m.alias_list.empty()) set_variable(m.environment, "SLURM_NODE_ALIASES", m.alias_list);
-  if (r.client_version >= wire::v26_05) {
+  if (model::follows(r, model::ClientRule::exports_step_id))
     for (const char* name : {"SLURM_STEP_ID", "SLURM_STEPID"})
       set_variable(m.environment, name, std::to_string(static_cast<std::int32_t>(kBatchStep)));
+  if (model::follows(r, model::ClientRule::separates_exclusive)) {
     const Sharing sharing = sharing_of(state, job);
     set_variable(m.environment, "SLURM_JOB_OVERSUBSCRIBE", sharing.oversubscribe_word());
     set_variable(m.environment, "SLURM_JOB_EXCLUSIVE", sharing.exclusive_word());
   }
-  if (r.client_version >= wire::v23_11) set_variable(m.environment, wire::kOmitWorkingCluster, "1");
+  if (model::follows(r, model::ClientRule::omits_working_cluster))
+    set_variable(m.environment, wire::kOmitWorkingCluster, "1");
   if (job.array) {
     m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_COUNT={}", job.array->task_count));
     m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_MAX={}", job.array->task_max));

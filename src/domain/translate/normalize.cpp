@@ -9,6 +9,7 @@
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 #include "model/gres_request.hpp"
 #include "model/job_size.hpp"
 #include "model/task_set.hpp"
@@ -49,7 +50,7 @@ Result<void> check_gpus_of_tasks(const model::JobRequest& r, const model::Settin
 Result<void> derive_from_gres(model::JobRequest& r, const model::Settings& settings) {
   const SharedText per_task = r.tres_per_task;
   if (!per_task.str().contains("gres")) r.tres_per_task = "";
-  Result<void> derived = model::settle_gres(r, settings, model::has_current_client(r));
+  Result<void> derived = model::settle_gres(r, settings, model::follows(r, model::ClientRule::shares_per_task));
   r.tres_per_task = per_task;
   return derived;
 }
@@ -83,7 +84,7 @@ std::uint32_t cpus_for_gres(const model::JobRequest& r, const model::Settings& s
 bool keeps_cpu_count(const model::JobRequest& r, bool derives_tasks_of_range) {
   if (r.overcommit) return true;
   const bool has_gres = !r.tres_per_job.empty() || !r.tres_per_node.empty() || r.tres_per_task.str().contains("gres");
-  if (has_gres && r.client_version >= wire::v26_05) return false;
+  if (has_gres && model::follows(r, model::ClientRule::gres_raises_requested_cpus)) return false;
   return r.ntasks_per_tres != 0 || derives_tasks_of_range;
 }
 
@@ -114,7 +115,7 @@ struct UpdatedCounts {
 /// Counts that were derived are derived again. Those that the user chose only grow.
 UpdatedCounts updated_counts(const model::JobRequest& before, const state::UpdateJobs& update) {
   UpdatedCounts out{.num_tasks = update.num_tasks, .min_cpus = update.min_cpus, .pn_min_cpus = update.pn_min_cpus};
-  if (!model::has_current_client(before)) return out;
+  if (!model::follows(before, model::ClientRule::derives_request_counts)) return out;
   model::JobRequest after = before;
   state::change_request(after, update);
   const bool fills_nodes =
@@ -153,12 +154,12 @@ Result<void> normalize_nodes(model::JobRequest& request, const wire::JobDesc& de
   const auto named = expand_hosts(request.req_nodes.str());
   if (!named) return {};  // rejected together with unknown names
   const auto count = static_cast<std::uint32_t>(std::set<std::string>(named->begin(), named->end()).size());
-  if (!model::has_current_client(request)) {
+  if (!model::follows(request, model::ClientRule::node_list_is_a_choice)) {
     request.min_cpus = std::max(request.min_cpus, count);
     return {};
   }
   if (desc.min_nodes == kNoVal32) request.min_nodes = count;
-  request.any_of_nodes = count > request.min_nodes;  // in 22.05 the job gets them all
+  request.any_of_nodes = count > request.min_nodes;
   return {};
 }
 
@@ -170,12 +171,12 @@ void normalize_cpus(model::JobRequest& request) {
 }
 
 Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& settings) {
-  const bool current = model::has_current_client(request);
+  const bool derives_all = model::follows(request, model::ClientRule::derives_request_counts);
   if (request.bitflags & kGresOneTaskPerSharing && !settings.shares_span_devices)
     return fail(Errc::invalid_gres, "one-task-per-sharing needs SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ");
   correct_gpu_tasks(request, settings);
-  if (current && request.num_tasks != kNoVal32) request.bitflags |= model::job_bit::ntasks_set;
-  const bool derives_tasks = model::tasks_follow_nodes(request) && (current || request.num_tasks == kNoVal32);
+  if (derives_all && request.num_tasks != kNoVal32) request.bitflags |= model::job_bit::ntasks_set;
+  const bool derives_tasks = model::tasks_follow_nodes(request) && (derives_all || request.num_tasks == kNoVal32);
   if (derives_tasks) request.num_tasks = model::task_count(request, request.min_nodes);
   FLURM_TRY_VOID(check_gpus_of_tasks(request, settings));
   const std::uint32_t asked_cpus = request.min_cpus;
@@ -185,10 +186,10 @@ Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& 
   const bool keeps_cpus = keeps_cpu_count(request, derives_tasks && has_range);
   if (keeps_cpus) request.min_cpus = asked_cpus;
   normalize_cpus(request);
-  if (!current && !derives_tasks) return {};
+  if (!derives_all && !derives_tasks) return {};
   request.pn_min_cpus = std::max(request.pn_min_cpus, node_cpus(request));
   if (request.num_tasks != kNoVal32 && !keeps_cpus) request.min_cpus = std::max(request.min_cpus, job_cpus(request));
-  if (current) request.min_cpus = std::max(request.min_cpus, cpus_for_gres(request, settings));
+  if (derives_all) request.min_cpus = std::max(request.min_cpus, cpus_for_gres(request, settings));
   request.max_cpus = std::max(request.max_cpus, request.min_cpus);
   return add_licenses_of_tasks(request);
 }

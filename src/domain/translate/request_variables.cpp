@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/slurm_numbers.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 
 namespace flurm::ctld {
@@ -56,7 +57,7 @@ std::vector<std::pair<std::string_view, std::string>> request_variables(const mo
   add("SLURM_JOB_NAME", request.name.str());
   if (request.open_mode != 0) add("SLURM_OPEN_MODE", request.open_mode == open_mode::append ? "a" : "t");
   add("SLURM_ACCTG_FREQ", request.acctg_freq.str());
-  if (!model::has_current_client(request)) return out;
+  if (!model::follows(request, model::ClientRule::exports_request)) return out;
   add("SLURM_PROFILE", profile_option(request.profile));
   add("SLURM_CPU_FREQ_REQ", frequency_option(request));
   add("SLURM_NETWORK", request.network.str());

@@ -3,6 +3,7 @@
 
 #include "acct/limit_reason.hpp"
 #include "base/sharing_words.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "translate/effective_size.hpp"
 
@@ -16,7 +17,7 @@ bool forced(const model::Partition& partition) {
 
 /// 22.05 keeps the partition's OverSubscribe from a search for nodes that did not start the job.
 bool keeps_trial(const model::Job& job) {
-  return !model::has_current_client(*job.request) && was_scheduled(job) &&
+  return !model::follows(*job.request, model::ClientRule::shows_no_trial) && was_scheduled(job) &&
          static_cast<std::uint32_t>(job.reason) != acct::reason_qos_max_wall;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
+#include "model/client_rules.hpp"
 #include "sched/steps/step_place.hpp"
 #include "state/step_ports.hpp"
 #include "translate/cred.hpp"
@@ -355,7 +356,8 @@ Result<state::CreateStep> with_placement(const state::ClusterState& state, const
     FLURM_TRY_VOID(state::find_step_ports(state, job, command.request, command.placement));
   }
   if (std::string& per_task = command.request.tres_per_task;
-      !per_task.empty() && per_task == job.request->tres_per_task.str() && model::has_current_client(*job.request))
+      !per_task.empty() && per_task == job.request->tres_per_task.str() &&
+      model::follows(*job.request, model::ClientRule::step_inherits_task_cpus))
     per_task = model::with_cpus_per_task(per_task, effective_size(state, job).cpus_per_task);
   command.nodes = step_nodes(state, command.placement);
   command.protocol_version = oldest_version(state, command.placement.shares, client_version);

@@ -3,6 +3,7 @@
 #include "handlers/submit/script_records.hpp"
 
 #include "io/clock.hpp"
+#include "model/client_rules.hpp"
 #include "model/dependency.hpp"
 #include "state/priority.hpp"
 #include "translate/accounting_records.hpp"
@@ -28,7 +29,7 @@ void add_script_record(jobsubmit::JobRecords& records, const state::ClusterState
   info.max_cpus = request.max_cpus;
   info.num_nodes = request.min_nodes;
   info.max_nodes = request.max_nodes;
-  if (request.client_version >= wire::v26_05) info.std_out = job.std_out_pattern();
+  if (model::follows(request, model::ClientRule::lua_sees_default_output)) info.std_out = job.std_out_pattern();
   info.user_name = request.user_name.str();
 
   details.requested_tres = ids.text(requested_amounts(state, job));

@@ -84,7 +84,7 @@ class Picker {
   /// The CPUs that --cpus-per-gpu requires for the devices that the job will take on this node.
   std::int64_t cpus_of_gres(std::size_t i) const {
     std::int64_t cpus = 0;
-    for (std::size_t wish = 0; wish < gres_left_.size() && d_.is_current(); ++wish) {
+    for (std::size_t wish = 0; wish < gres_left_.size() && d_.follows(ClientRule::device_cpus_on_their_node); ++wish) {
       const std::int64_t left = gres_left_[wish] - std::max<std::int64_t>(min_nodes_left_ - 1, 0);
       if (d_.gres[wish].per_task == 0)
         cpus =
@@ -96,8 +96,8 @@ class Picker {
   /// CPUs to count on here: no more than the job may have, less one core (of this node) for each node still to come.
   std::uint32_t limit(std::size_t i, std::uint32_t cpus) {
     if (d_.whole_node || cpus == 0) return cpus;
-    if (d_.enforce_binding && d_.unit == Unit::socket && d_.is_current() && !d_.gres.empty() &&
-        d_.gres.front().cpus_each == 0)
+    if (d_.enforce_binding && d_.unit == Unit::socket && d_.follows(ClientRule::gres_keeps_whole_sockets) &&
+        !d_.gres.empty() && d_.gres.front().cpus_each == 0)
       return cpus;
     const std::int64_t nodes = std::max<std::int64_t>(min_nodes_left_ - 1, 0);
     std::int64_t reserve = nodes;
@@ -112,7 +112,7 @@ class Picker {
       cpus = static_cast<std::uint32_t>(std::max<std::int64_t>({room, d_.cpus_per_node, cpus_of_gres(i)}));
       offers_[i].cpus = cpus;
     }
-    return d_.is_current() ? cpus : within_devices(i, cpus);
+    return d_.follows(ClientRule::device_cpus_on_their_node) ? cpus : within_devices(i, cpus);
   }
   /// Where --cpus-per-gpu sizes the job, CPUs beyond those of this node's devices are left for the next nodes.
   std::uint32_t within_devices(std::size_t i, std::uint32_t cpus) const {
@@ -169,8 +169,8 @@ class Picker {
       if (max_nodes_left_ <= 0) break;
       const std::uint32_t offered = usable_now(i), cpus = limit(i, offered);
       if (cpus == 0) continue;
-      // Before 26.05, the limit on the least loaded node also applies to the later ones when their cores are chosen.
-      const bool limits_others = d_.least_loaded && !d_.spread && d_.release < wire::v26_05 && !choice_.retries;
+      const bool limits_others =
+          d_.least_loaded && !d_.spread && !d_.follows(ClientRule::least_loaded_limits_one_node) && !choice_.retries;
       if (limits_others && cpus < offered && cpus_offered_max_ == kNoVal32) cpus_offered_max_ = cpus;
       take(i, cpus);
       if (enough()) return true;
@@ -419,8 +419,9 @@ bool choose_nodes(const Choice& asked, Bitmap& nodes, std::vector<Offer>& offers
     nodes.clear(i);
   });
   if (lacking) return false;
-  // Before 26.05, the tasks that follow from GPUs per node are those of the minimum node count.
-  const bool tasks_grow = d.tasks_by_gres && d.release < wire::v26_05 && d.gres.front().per_node != 0;
+  // The tasks that follow from GPUs per node are those of the minimum node count.
+  const bool tasks_grow =
+      d.tasks_by_gres && !d.follows(ClientRule::tasks_imply_max_nodes) && d.gres.front().per_node != 0;
   if (d.tasks != 0 && d.tasks_per_node == 0 && !(tasks_grow && choice.retries) && choice.max_nodes > d.tasks)
     choice.max_nodes = std::max(d.tasks, choice.min_nodes);
 

@@ -25,10 +25,8 @@ struct Choice {
   bool retries = true;  // without the nodes that offer least
 };
 
-/// 26.05 gives a job of one node the first node of the lowest weight that fits, and earlier releases the tightest.
-/// Source: slurm 26.05 select/cons_tres job_test.c _get_one_res().
 inline bool takes_first_fit(const Demand& d) {
-  return d.release >= wire::v26_05 && d.unit != Unit::node && d.wanted_nodes == 1 &&
+  return d.follows(ClientRule::one_node_takes_first_fit) && d.unit != Unit::node && d.wanted_nodes == 1 &&
          (d.max_nodes == 1 || (d.tasks != 0 && d.tasks <= std::max<std::uint32_t>(d.tasks_per_node, 1)));
 }
 

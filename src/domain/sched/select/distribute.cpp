@@ -35,7 +35,7 @@ std::uint32_t tasks_to_deal(const Demand& d, const std::vector<Chosen>& nodes) {
       d.cpus_per_node <= d.tasks_per_node * d.cpus_per_task && d.min_cpus <= d.tasks * d.cpus_per_task;
   if (d.partial_nodes && only_tasks_need_cpus) return std::max(d.tasks, static_cast<std::uint32_t>(nodes.size()));
   std::uint32_t tasks = cpus_to_deal(d, nodes);
-  if ((!d.overcommit || (d.is_current() && d.tasks == 0)) && d.cpus_per_task > 1)
+  if ((!d.overcommit || (d.follows(ClientRule::overcommit_divides_cpus) && d.tasks == 0)) && d.cpus_per_task > 1)
     tasks =
         d.tasks_per_node == 0 ? tasks / d.cpus_per_task : d.tasks_per_node * static_cast<std::uint32_t>(nodes.size());
   return std::max(tasks, 1u);
@@ -250,7 +250,7 @@ class NodeCores {
 
 /// The CPUs that each node gets even if its tasks need fewer.
 std::uint32_t minimum_cpus(const Demand& d) {
-  if (!d.is_current() || d.overcommit) return 0;
+  if (!d.follows(ClientRule::allocates_min_cpus) || d.overcommit) return 0;
   if (!d.partial_nodes || d.cpus_per_node > d.tasks_per_node * d.cpus_per_task) return d.cpus_per_node;
   std::uint32_t cpus = 0;
   for (const model::GresRequest& wish : d.gres)
@@ -287,7 +287,8 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
       hands[i].cpus = std::max<std::uint32_t>(hands[i].tasks * d.cpus_per_task, d.cpus_per_node);
     }
   } else if (planes) {
-    const std::uint32_t tasks = d.is_current() ? tasks_to_deal(d, nodes) : cpus_to_deal(d, nodes) / d.cpus_per_task;
+    const std::uint32_t tasks =
+        d.follows(ClientRule::planes_count_tasks) ? tasks_to_deal(d, nodes) : cpus_to_deal(d, nodes) / d.cpus_per_task;
     deal_planes(d, std::max(tasks, 1U), hands);
     for (Hand& hand : hands)
       if (hand.tasks == 0) hand.deal(d.cpus_per_task);
@@ -300,7 +301,7 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
     return wish.cpus_each != 0 &&
            (d.overcommit || d.cpus_per_task > 1 || (wish.per_task == 0 && wish.per_job * wish.cpus_each >= d.min_cpus));
   };
-  if (d.is_current() && std::ranges::any_of(d.gres, brings_cpus))
+  if (d.follows(ClientRule::device_cpus_on_their_node) && std::ranges::any_of(d.gres, brings_cpus))
     for (Hand& hand : hands) hand.cpus = hand.usable;
   const std::uint32_t minimum = minimum_cpus(d);
   for (std::size_t i = 0; i < nodes.size(); ++i) {

@@ -119,10 +119,9 @@ void keep_to_sockets(const Demand& d, const NodeInfo& node, Cores free, GresRoom
   }
 }
 
-/// Before 26.05, enforce-binding confines a job with a GRES total and one CPU per node to one socket.
 bool binds_to_one_socket(const Demand& d, const GresRequest& wish) {
-  if (wish.per_job == 0 || wish.per_socket != 0) return false;
-  return d.enforce_binding && !d.whole_node && d.release < wire::v26_05 && d.min_cpus < 2 * d.min_nodes;
+  if (wish.per_job == 0 || wish.per_socket != 0 || d.follows(ClientRule::binding_spans_sockets)) return false;
+  return d.enforce_binding && !d.whole_node && d.min_cpus < 2 * d.min_nodes;
 }
 
 /// Of equal sockets, the last.

@@ -17,7 +17,8 @@ struct TaskRange {
 /// --ntasks-per-gpu: equal parts if the node count is known and divides the GPUs.
 TaskRange tasks_for_gpus(const Demand& d, const NodeInfo& node, std::uint32_t per_gpu) {
   const std::uint32_t nodes = std::max(d.min_nodes, 1U), part = d.tasks / nodes;
-  const bool known = d.is_current() ? nodes == d.asked_max_nodes : part * d.cpus_per_task <= node.cpus;
+  const bool known = d.follows(ClientRule::even_tasks_need_fixed_nodes) ? nodes == d.asked_max_nodes
+                                                                        : part * d.cpus_per_task <= node.cpus;
   if (known && d.tasks % (std::uint64_t{nodes} * per_gpu) == 0) return {part, part};
   return {per_gpu, d.tasks};
 }
@@ -29,7 +30,7 @@ TaskRange requested_tasks(const Demand& d, const NodeInfo& node) {
   if (d.tasks == 0) return {};
   if (const std::uint32_t per_gpu = d.gres.front().tasks_each) return tasks_for_gpus(d, node, per_gpu);
   if (d.max_nodes == 1 || d.tasks == 1) return {d.tasks, d.tasks};
-  const bool has_implicit_maximum = d.asked_max_nodes == 0 && d.release >= wire::v26_05;  // the task count
+  const bool has_implicit_maximum = d.asked_max_nodes == 0 && d.follows(ClientRule::tasks_imply_max_nodes);
   if (d.tasks == d.min_nodes && (d.tasks == d.asked_max_nodes || has_implicit_maximum)) return {1, 1};
   return {};
 }
@@ -59,7 +60,7 @@ class CoreLimit {
     for (std::size_t s = 0; s < node.sockets; ++s) on_socket_[s] = count(free, s * node.cores, node.cores);
     total_ = std::accumulate(on_socket_.begin(), on_socket_.end(), 0U);
     if (d.tasks != 0 && d.tasks < tasks_.least && d.tasks_per_node == 0 && !first_attempt_) tasks_.least = d.tasks;
-    if (d.release >= wire::v26_05 && d.tasks >= tasks_.least) tasks_.at_most(d.tasks);
+    if (d.follows(ClientRule::node_tasks_within_job) && d.tasks >= tasks_.least) tasks_.at_most(d.tasks);
     if (!d.overcommit) tasks_.at_most(cpus / d.cpus_per_task);
   }
 
@@ -69,16 +70,18 @@ class CoreLimit {
     if (wish.per_node && wish.per_task && wish.per_node / wish.per_task < tasks_.least) return false;
     has_cpus_each_ = has_cpus_each_ || (wish.cpus_each != 0 && (wish.per_task == 0 || d_.unit != Unit::socket));
     std::uint64_t each = cpus_each(d_, wish);
-    if (each == 0 && first_attempt_ && d_.is_current() && !room.pool->shared) each = even_cpus_each(d_, wish);
+    if (each == 0 && first_attempt_ && d_.follows(ClientRule::divides_cpus_among_devices) && !room.pool->shared)
+      each = even_cpus_each(d_, wish);
     const std::uint64_t most = devices_at_most(room, progress);
     std::uint64_t devices = gather(room, each, most);
     if (each != 0) devices = std::min(devices, cpus_ / each);
-    if (most != 0 && (each != 0 || room.pool->shared || d_.is_current())) devices = std::min(devices, most);
+    if (most != 0 && (each != 0 || room.pool->shared || d_.follows(ClientRule::offers_usable_devices)))
+      devices = std::min(devices, most);
     if (devices < least_of(wish).count || !limit_tasks(wish, each, devices)) return false;
     if (only_near_) drop_distant(0);
     if (tasks_.most != kNoVal32 && !trim(wish, each, devices)) return false;
     if (each != 0) room.total = std::min(room.total, cpus_ / each);
-    if (d_.is_current()) room.total = std::min(room.total, devices);
+    if (d_.follows(ClientRule::offers_usable_devices)) room.total = std::min(room.total, devices);
     return room.total >= least_of(wish).count;
   }
 
@@ -94,27 +97,29 @@ class CoreLimit {
     const std::uint32_t per_core = cpus_per_core(d_, node_);
     const std::uint64_t cores =
         d_.tasks_per_core == 1 ? tasks_.most * cores_for(d_.cpus_per_task) : cores_for(tasks_.most * d_.cpus_per_task);
-    // 22.05 allocates only the CPUs of whole tasks.
-    const std::uint32_t least = d_.cpus_per_node - (d_.is_current() ? 0 : d_.cpus_per_node % d_.cpus_per_task);
+    const std::uint32_t least =
+        d_.cpus_per_node - (d_.follows(ClientRule::allocates_min_cpus) ? 0 : d_.cpus_per_node % d_.cpus_per_task);
     return std::max<std::uint64_t>(cores, (least + per_core - 1) / per_core);
   }
 
-  /// Of a count for the whole job, current releases leave one device for each further node. 0: no limit.
+  /// 0: no limit.
   std::uint64_t devices_at_most(const GresRoom& room, const Progress* progress) const {
     const model::GresRequest& wish = *room.wish;
     if (wish.per_job == 0 || room.most == 0) return room.most;
     std::int64_t left = progress ? progress->gres[static_cast<std::size_t>(&wish - d_.gres.data())]
                                  : static_cast<std::int64_t>(wish.per_job);
-    if (d_.is_current()) left -= std::max<std::int64_t>(progress ? progress->nodes : least_nodes(d_), 1) - 1;
-    if (left <= 0 && !d_.is_current()) return room.most;
+    const bool leaves_devices = d_.follows(ClientRule::leaves_device_per_node);
+    if (leaves_devices) left -= std::max<std::int64_t>(progress ? progress->nodes : least_nodes(d_), 1) - 1;
+    if (left <= 0 && !leaves_devices) return room.most;
     auto most = static_cast<std::uint64_t>(std::max<std::int64_t>(left, 1));
-    if (wish.per_task != 0 && d_.release >= wire::v26_05) most = std::min(most, wish.per_task * tasks_.most);
+    if (wish.per_task != 0 && d_.follows(ClientRule::node_tasks_within_job))
+      most = std::min(most, wish.per_task * tasks_.most);
     return std::min(room.most,
                     std::max({most, wish.per_node, wish.per_socket * d_.sockets, wish.per_task * tasks_.least}));
   }
 
   bool limit_tasks(const model::GresRequest& wish, std::uint64_t each, std::uint64_t devices) {
-    if (each != 0 && d_.is_current()) {
+    if (each != 0 && d_.follows(ClientRule::device_cpus_limit_tasks)) {
       const std::uint64_t cpus = devices * each;
       tasks_.at_most(std::max(cpus < d_.cpus_per_node ? 0 : cpus / d_.cpus_per_task, tasks_.least));
     }
@@ -182,7 +187,7 @@ class CoreLimit {
     const std::uint64_t cores =
         std::max({cores_of_tasks(), cores_for(devices * each), d_.enforce_binding ? sockets : 0});
     if (cores > total_ || (d_.enforce_binding && cores * cpus_per_core(d_, node_) > cpus_)) return false;
-    if (d_.unit == Unit::socket && d_.is_current()) return true;
+    if (d_.unit == Unit::socket && d_.follows(ClientRule::gres_keeps_whole_sockets)) return true;
     drop_distant(cores);
     while (total_ > cores)
       drop_from(static_cast<std::uint32_t>(std::ranges::max_element(on_socket_) - on_socket_.begin()));

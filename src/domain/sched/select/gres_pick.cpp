@@ -31,7 +31,7 @@ class Picking {
     return sum;
   }
 
-  /// Current releases begin with each socket's part of `wanted`, in proportion to the job's cores there.
+  /// Takes each socket's part of `wanted`, in proportion to the job's cores there.
   void in_proportion(std::uint64_t wanted) {
     for (std::uint32_t s = 0; s < node_.sockets && links_.empty(); ++s)
       take(s, wanted * cores_on_[s] / std::max(total_cores(), 1U), 0);
@@ -115,11 +115,12 @@ class Picking {
         used_[s] = free >= room_.wish->per_socket;
   }
 
-  /// Tasks by socket. Current releases divide the job's cores evenly among them, and 22.05 counts a CPU for each.
+  /// Tasks by socket.
   void deal_tasks(const Demand& d, std::uint32_t left) {
-    const std::uint32_t threads = d.is_current() && d.threads != 0 ? d.threads : node_.cpus_per_core;
+    const bool follows_cores = d.follows(ClientRule::socket_tasks_follow_cores);
+    const std::uint32_t threads = follows_cores && d.threads != 0 ? d.threads : node_.cpus_per_core;
     const std::uint32_t cpus = d.unit == Unit::cpu ? d.cpus_per_task : total_cores() * node_.cpus_per_core / left;
-    const std::uint32_t each = d.is_current() ? std::max(cpus, 1U) : 1;
+    const std::uint32_t each = follows_cores ? std::max(cpus, 1U) : 1;
     const std::uint32_t per_core = d.tasks_per_core != 0 ? d.tasks_per_core : threads / each;
     const std::uint32_t task_cores = std::max(each / threads, 1U);
     for (std::uint32_t s = 0; s < node_.sockets; ++s) {
@@ -393,12 +394,13 @@ class WishPicker {
       return SharePicker(d_, node, room, picking).pick(wanted);
     }
     const bool restricts = wish_.name == "gpu" && !node.node->gpu_cores.empty();
+    const bool follows_cores = d_.follows(ClientRule::devices_follow_cores);
     if (restricts && !counted_for_job() && wish_.per_socket == 0) {
       picking.for_restricted_cores(node.cores, wanted);
       picking.for_node(wanted);
     } else if (wish_.per_node != 0) {
-      if (d_.is_current()) picking.in_proportion(wanted);
-      if (!d_.is_current() || !room.pool->links.empty()) picking.one_per_socket(wanted);
+      if (follows_cores) picking.in_proportion(wanted);
+      if (!follows_cores || !room.pool->links.empty()) picking.one_per_socket(wanted);
       picking.for_node(wanted);
     } else if (wish_.per_socket != 0) {
       picking.for_sockets(wish_.per_socket);
@@ -409,11 +411,12 @@ class WishPicker {
       const std::uint32_t cpus = cpus_each(d_, wish_);
       if (cpus != 0) most = std::min<std::uint64_t>(most, picking.total_cores() * node.node->cpus_per_core / cpus);
       const bool by_device = room.pool->told_apart || std::ranges::any_of(node.node->gres, &GresPool::shared);
-      if (d_.is_current() && by_device) most = std::min(most, counted_on(node));
-      if (d_.is_current() && (by_device || left != 0)) most = std::max<std::uint64_t>(most, 1);
+      const bool as_counted = d_.follows(ClientRule::takes_counted_devices);
+      if (as_counted && by_device) most = std::min(most, counted_on(node));
+      if (as_counted && (by_device || left != 0)) most = std::max<std::uint64_t>(most, 1);
       if (restricts)
         picking.for_restricted_cores(node.cores, most);
-      else if (d_.is_current())
+      else if (follows_cores)
         picking.in_proportion(most);
       picking.for_job_near(most);
     }

@@ -30,8 +30,8 @@ Errc broken_limit(const model::JobRequest& r, std::uint32_t time_limit, const Pa
   if (given(r.min_nodes) && (r.min_nodes > nodes || r.min_nodes < least || r.min_nodes > most))
     return Errc::invalid_node_count;
   if (given(r.max_nodes) && r.max_nodes != 0 && r.max_nodes > most) return Errc::invalid_node_count;
-  const bool implies_nodes =
-      r.client_version >= wire::v26_05 && r.max_nodes == 0 && r.ntasks_per_node != 0 && given(r.num_tasks);
+  const bool implies_nodes = model::follows(r, ClientRule::tasks_per_node_imply_nodes) && r.max_nodes == 0 &&
+                             r.ntasks_per_node != 0 && given(r.num_tasks);
   if (implies_nodes && r.num_tasks > std::uint64_t{most} * r.ntasks_per_node) return Errc::invalid_node_count;
   if (given(time_limit) && time_limit > partition.max_time && !(qos_flags & flag::part_time_limit))
     return Errc::invalid_time_limit;

@@ -76,8 +76,7 @@ void keep_first_cores(const NodeInfo& node, std::uint32_t cores, Cores free) {
   if (core < node.core_count()) clear(free, core, node.core_count() - core);
 }
 
-/// Current releases offer only the first cores that whole tasks can use. Returns their CPUs.
-/// Source: slurm 24.11 select/cons_tres job_test.c _allocate_sc().
+/// Keeps only the first cores that whole tasks can use. Returns their CPUs.
 std::uint32_t keep_cores_of_tasks(const Demand& d, const NodeInfo& node, std::uint32_t tasks, std::uint32_t cpus,
                                   Cores free) {
   const std::uint32_t per_core = cpus_per_core(d, node), per_task = d.cpus_per_task;
@@ -166,7 +165,8 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
 
   std::uint32_t cpus = take_cores(d, node, per_core, sockets, free);
   if (d.tasks_per_socket != 0 && cpus < d.cpus_per_node) return nothing();
-  if (d.is_current() && d.gres.empty()) cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
+  if (d.follows(ClientRule::offers_cores_of_tasks) && d.gres.empty())
+    cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
   if (cpus > partition_cpus) {
     const std::uint32_t of_whole_tasks = partition_cpus - partition_cpus % d.cpus_per_task;
     const bool holds_job = d.wanted_nodes == 1 && d.min_cpus <= of_whole_tasks;

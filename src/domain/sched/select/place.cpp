@@ -198,8 +198,8 @@ bool Placer::is_unfit(const Attempt& a, NodeIndex node) const {
     if (!has_free(least_of(wish), cluster_.node(node), use)) return true;
   if (d.sharing == Sharing::row) return use.unshared_jobs != 0;
   if (d.sharing == Sharing::exclusive && occupied) return true;
-  // In 22.05 any job of a partition that allows sharing keeps it out; later only one that does share.
-  return (!d.is_current() || use.jobs > use.unshared_jobs) && a.usage.shared_here(node, a.partition);
+  return (!d.follows(ClientRule::only_sharing_jobs_exclude) || use.jobs > use.unshared_jobs) &&
+         a.usage.shared_here(node, a.partition);
 }
 
 /// As most nodes do. To see it takes a few bytes of each, where all else takes some lines of memory.
@@ -609,8 +609,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
         add_cores_near(info, devices, ConstCores(free_).subspan(c.node * words, words), c.cores) * info.cpus_per_core;
     if (d.unit == Unit::socket) c.cpus = fill_sockets(info, c.cores) * info.cpus_per_core;
   };
-  // Current releases take a core on each socket that was offered, and then choose the devices.
-  if (adds_cores && d.is_current() && d.unit != Unit::socket)
+  if (adds_cores && d.follows(ClientRule::binding_takes_each_socket) && d.unit != Unit::socket)
     for (Chosen& c : chosen) reach(c, all_gres(d, cluster_.node(c.node), {}));
   auto gres = devices_of(a, chosen, taken, near);
   if (!gres) return false;

@@ -19,7 +19,7 @@ std::uint32_t cpus_per_core(const StepView& view, const model::StepRequest& requ
 
 struct CoreWish {
   std::uint32_t tasks = 0, cpus_per_task = 0;
-  bool tasks_share_cores = false;  // as in current releases; 22.05 rounds each task up to whole cores
+  bool tasks_share_cores = false;  // otherwise each task is rounded up to whole cores
   bool all = false;         // every core that the job has there
   bool overcommit = false;  // where cores run out, they are shared
   bool shares = false;      // other steps' cores are as good

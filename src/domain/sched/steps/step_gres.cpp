@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/client_rules.hpp"
 #include "model/gres.hpp"
 #include "model/job_size.hpp"
 
@@ -44,10 +45,9 @@ Result<void> check(const GresRequest& step, const std::vector<GresRequest>& job,
   return {};
 }
 
-/// What steps may ask for. In 22.05 that is the job's request; in current releases its allocation, which has more with
-/// --exclusive, and may be divided in another way.
+/// What steps may ask for. An allocation has more than the request with --exclusive.
 Result<std::vector<GresRequest>> limits_of_steps(const StepView& view, const GresRequest& step) {
-  if (!model::has_current_client(*view.job.request))
+  if (!model::follows(*view.job.request, model::ClientRule::step_gres_within_allocation))
     return model::gres_requests(*view.job.request, view.settings.gres_types);
   GresRequest held{.name = step.name, .type = step.type};
   for (const model::NodeShare& share : view.job.allocation->shares)
@@ -96,10 +96,11 @@ Result<StepGres> StepGres::make(const StepView& view, const model::StepRequest& 
     return !wish.per_job && !wish.per_node && !wish.per_socket && !wish.per_task;
   });
   if (out.wishes_.empty()) return out;
+  const bool by_allocation = model::follows(*view.job.request, model::ClientRule::step_gres_within_allocation);
   for (const GresRequest& wish : out.wishes_) {
     FLURM_TRY(const std::vector<GresRequest> job, limits_of_steps(view, wish));
-    FLURM_TRY_VOID(check(wish, job, model::has_current_client(*view.job.request) ? 1 : r.min_nodes));
-    if (r.num_tasks != kNoVal32 && model::has_current_client(*view.job.request) && job.front().per_job != 0 &&
+    FLURM_TRY_VOID(check(wish, job, by_allocation ? 1 : r.min_nodes));
+    if (r.num_tasks != kNoVal32 && by_allocation && job.front().per_job != 0 &&
         wish.per_task > job.front().per_job / r.num_tasks)
       return fail(Errc::invalid_gres, "The step's {} tasks need more {} than its job has", r.num_tasks, wish.name);
   }

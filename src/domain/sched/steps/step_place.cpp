@@ -6,7 +6,7 @@
 #include <unordered_map>
 
 #include "base/hostlist.hpp"
-#include "base/slurm_releases.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "sched/select/topology.hpp"
 #include "sched/steps/step_cores.hpp"
@@ -45,18 +45,21 @@ std::uint32_t job_cpus_on(const StepView& view, const NodeShare& share) {
   return std::min<std::uint32_t>(share.cpus, count(share.cores) * job_threads_per_core(view.job, node));
 }
 
+using model::ClientRule;
+bool follows(const StepView& view, ClientRule rule) { return model::follows(*view.job.request, rule); }
+
 /// Whether a step is charged for the idle threads of its cores. They are not the job's if it was given single CPUs.
 bool pays_for_idle_threads(const StepView& view, const NodeShare& share) {
   if (view.settings.cr_type & (cr_bit::core | cr_bit::socket) || view.settings.select_linear) return true;
-  return !model::has_current_client(*view.job.request) &&
+  return !follows(view, ClientRule::step_idle_threads_are_free) &&
          share.cpus == count(share.cores) * view.nodes.find(share.node)->config.threads;
 }
 
-/// The CPUs that other steps hold. Current releases count all threads of their cores.
+/// The CPUs that other steps hold.
 std::uint32_t busy_cpus(const StepView& view, const NodeShare& share) {
   const StepUse& use = view.uses.on(share.node);
   std::uint32_t cpus = use.cpus;
-  if (cpus != 0 && model::has_current_client(*view.job.request) && !share.cores.empty()) {
+  if (cpus != 0 && follows(view, ClientRule::step_holds_whole_cores) && !share.cores.empty()) {
     const std::uint32_t cores = std::max(count(share.cores), 1U);
     cpus = std::max(cpus, count(use.cores) * ((share.cpus + cores - 1) / cores));
   }
@@ -66,7 +69,7 @@ std::uint32_t busy_cpus(const StepView& view, const NodeShare& share) {
 /// srun has multiplied tasks by their CPUs; 0 when the product tells nothing, or the job cannot hold all tasks that
 /// way.
 std::uint32_t cpus_per_task(const StepView& view, const model::StepRequest& request) {
-  if (request.cpus_per_task != 0 && model::has_current_client(*view.job.request)) return request.cpus_per_task;
+  if (request.cpus_per_task != 0 && follows(view, ClientRule::step_states_cpus_per_task)) return request.cpus_per_task;
   if (request.num_tasks == kNoVal32) return std::max(request.cpu_count, 1u);
   if (request.cpu_count == 0 || request.cpu_count % request.num_tasks != 0) return 0;
   const std::uint32_t per_task = std::max<std::uint32_t>(request.cpu_count / request.num_tasks, 1);
@@ -78,10 +81,9 @@ std::uint32_t cpus_per_task(const StepView& view, const model::StepRequest& requ
   return fitting >= request.num_tasks ? per_task : 0;
 }
 
-/// In current releases that is the step's option, and in 22.05 the job's.
 bool one_task_per_core(const StepView& view) {
   const model::JobRequest& job = *view.job.request;
-  if (model::has_current_client(job)) return view.tasks_per_core == 1;
+  if (follows(view, ClientRule::step_states_tasks_per_core)) return view.tasks_per_core == 1;
   return job.ntasks_per_core == 1 ||
          (job.ntasks_per_core == kNoVal16 && view.settings.cr_type & cr_bit::one_task_per_core);
 }
@@ -183,7 +185,7 @@ class NodeChoice {
       return available_;
     }
     FLURM_TRY_VOID(take_named());
-    if (model::has_current_client(*view_.job.request) && size(picked_) == 0 && r_.relative == kNoVal16)
+    if (follows(view_, ClientRule::step_prefers_gres_nodes) && size(picked_) == 0 && r_.relative == kNoVal16)
       gres_.keep_sufficient_nodes(available_, r_.min_nodes);
     FLURM_TRY_VOID(leave_out_idle_and_relative());
     if (r_.num_tasks == kNoVal32) {
@@ -610,10 +612,11 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   mine.node = share.node;
   mine.tasks = std::move(tasks);
   const std::uint32_t used = used_threads_per_core(view, r, node);
-  const bool idles_threads = model::has_current_client(*view.job.request) && used < job_threads_per_core(view.job, node);
+  const bool idles_threads =
+      follows(view, ClientRule::step_threads_select_cores) && used < job_threads_per_core(view.job, node);
   CoreWish wish{.tasks = count,
                 .cpus_per_task = padded_cpus(view, r, share, count, out.cpus_per_task),
-                .tasks_share_cores = model::has_current_client(*view.job.request),
+                .tasks_share_cores = follows(view, ClientRule::step_tasks_share_cores),
                 .all = whole || (!overcommit && !idles_threads && r.cpu_count == view.job.allocation->total_cpus()),
                 .overcommit = overcommit,
                 .shares = (r.flags & step_flag::overlap) != 0,
@@ -625,7 +628,7 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
                      r.cpu_count != view.job.allocation->total_cpus();
     if (!wish.all || wish.only_near) wish.near = gres.cores_near(node, mine.gres);
   }
-  if (gres.brings_cpus() && model::has_current_client(*view.job.request)) {
+  if (gres.brings_cpus() && follows(view, ClientRule::step_sized_by_gpus)) {
     FLURM_TRY(mine.cpus_per_task, size_by_gpus(view, r, share, gres.cpus_for(mine.gres), wish));
   }
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
@@ -636,9 +639,8 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   out.cpu_count += mine.cpus;
   // With --overcommit, or without --exact, a step can have more CPUs than its job has memory for.
   mine.memory_mib = std::min(memory_of(view, r, share, asked, node), share.memory_mib);
-  // Since 26.05 the tasks of --overcommit share cores only with each other.
   if (overcommit && !wish.all && !wish.shares && !share.cores.empty() &&
-      view.job.request->client_version >= wire::v26_05) {
+      follows(view, ClientRule::step_overcommits_own_cores)) {
     const std::uint32_t idle = sched::count(idle_cores(share, view.uses.on(share.node)));
     if (idle == 0) return fail(Errc::nodes_busy, "no core is free on {}", node.config.name);
     if (wish.cpus_per_task == 0) wish.tasks = std::min(wish.tasks, idle);
@@ -684,8 +686,7 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   FLURM_TRY(StepGres gres, StepGres::make(view, r));
   // srun leaves the CPUs to --cpus-per-gpu even if the step has no GPUs.
   if (out.cpus_per_task == 0 && !r.cpus_per_tres.empty() && !gres.wanted()) out.cpus_per_task = 1;
-  // 22.05 counts the GPUs of one node only.
-  const std::uint32_t gpu_nodes = model::has_current_client(*view.job.request) ? r.min_nodes : 1;
+  const std::uint32_t gpu_nodes = follows(view, ClientRule::step_tasks_from_all_gpus) ? r.min_nodes : 1;
   if (const std::uint32_t tasks = gres.implied_tasks(gpu_nodes); tasks > r.num_tasks) {
     r.num_tasks = tasks;
     r.cpu_count = model::count32(tasks, out.cpus_per_task);
@@ -720,7 +721,7 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   const std::vector<std::uint32_t> slots = layout.slots;
   for (std::size_t i = 0; i < ranked.size(); ++i) layout.slots[i] = slots[ranked[i]];
   FLURM_TRY(auto laid_out, lay_out_tasks(layout));
-  if (model::has_current_client(*view.job.request) && out.num_tasks < chosen.size())
+  if (follows(view, ClientRule::step_has_task_on_each_node) && out.num_tasks < chosen.size())
     return fail(Errc::bad_task_count, "{} tasks cannot use the CPUs of {} nodes", out.num_tasks, chosen.size());
   std::vector<std::vector<std::uint32_t>> tasks(laid_out.size());
   for (std::size_t i = 0; i < ranked.size(); ++i) tasks[ranked[i]] = std::move(laid_out[i]);

@@ -35,8 +35,8 @@ void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const
   demand.cpus_per_task = size.cpus_per_task;
   demand.min_cpus = size.min_cpus;
   demand.max_cpus = size.min_cpus > request.min_cpus ? std::max(request.max_cpus, size.min_cpus) : request.max_cpus;
-  // Slurm 22.05 does not require each node to have the CPUs that MaxMemPerCPU adds to a task.
-  const std::uint16_t of_one_task = model::has_current_client(request) ? size.cpus_per_task : asked(request.cpus_per_task);
+  const std::uint16_t of_one_task =
+      demand.follows(ClientRule::memory_raises_node_cpus) ? size.cpus_per_task : asked(request.cpus_per_task);
   demand.cpus_per_node = std::max(size.pn_min_cpus, of_one_task);
   demand.memory_mib = size.pn_min_memory & ~model::kMemoryPerCpu;
   demand.memory_per_cpu = size.pn_min_memory >= model::kMemoryPerCpu;
@@ -48,7 +48,8 @@ void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const
   if (!fills_nodes && size.cpus_per_task > std::max<std::uint16_t>(of_one_task, 1)) node_tasks = 1;
   if (!demand.overcommit && demand.tasks != 1)
     demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(size.cpus_per_task, node_tasks));
-  const bool tasks_limit_nodes = !demand.is_current() || (demand.release >= wire::v26_05 && demand.asked_max_nodes == 0);
+  const bool tasks_limit_nodes = !demand.follows(ClientRule::nodes_may_exceed_tasks) ||
+                                 (demand.follows(ClientRule::tasks_imply_max_nodes) && demand.asked_max_nodes == 0);
   if (demand.tasks != 0 && (demand.spread || demand.least_loaded || tasks_limit_nodes))
     demand.max_nodes = std::min(demand.max_nodes, std::max(demand.tasks, demand.min_nodes));
   if (follow && !demand.overcommit)
@@ -90,8 +91,9 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
       demand.memory_per_cpu = false;
       demand.memory_mib = wish.memory_each_mib * std::max<std::uint64_t>({wish.per_node, wish.per_task, 1});
     }
-    if (wish.tasks_each != 0 && wish.name == "gpu" && !demand.overcommit && (demand.is_current() || demand.whole_node)) {
-      demand.tasks_by_gres = demand.is_current();
+    const bool on_each_node = demand.follows(ClientRule::tasks_per_gpu_on_each_node);
+    if (wish.tasks_each != 0 && wish.name == "gpu" && !demand.overcommit && (on_each_node || demand.whole_node)) {
+      demand.tasks_by_gres = on_each_node;
       const std::uint32_t tasks = model::count32(wish.tasks_each, std::max<std::uint64_t>(wish.per_node, 1));
       demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(tasks, demand.cpus_per_task));
     }
@@ -124,7 +126,8 @@ void drop_cpus_without_tasks(Demand& demand) {
   if (!demand.tasks_by_gres || demand.whole_node || demand.tasks == 0 || demand.gres.size() != 1) return;
   const model::GresRequest& gpus = demand.gres.front();
   const std::uint32_t node_tasks = model::count32(gpus.per_node, gpus.tasks_each);
-  const std::uint32_t nodes = std::min(demand.max_nodes, demand.release < wire::v26_05 ? kNodesMax : demand.tasks);
+  const std::uint32_t nodes =
+      std::min(demand.max_nodes, demand.follows(ClientRule::tasks_imply_max_nodes) ? demand.tasks : kNodesMax);
   const std::uint32_t most_tasks = node_tasks != 0 ? model::count32(nodes, node_tasks) : demand.tasks;
   if (gpus.cpus_each == 0 && demand.min_cpus > model::count32(most_tasks, demand.cpus_per_task))
     demand.min_cpus = model::count32(demand.tasks, demand.cpus_per_task);
@@ -167,7 +170,7 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
                    std::uint64_t node_memory_mib) {
   const std::uint16_t cr_type = cr_type_of(partition, settings);
   Demand demand;
-  demand.release = request.client_version;
+  demand.rules = model::rules_of_client(request.client_version);
   demand.node_counts = model::listed_node_counts(request);
   demand.unit = unit_of(cr_type, settings);
   demand.counts_memory = cr_type & model::cr_bit::memory;

@@ -5,12 +5,14 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "base/slurm_releases.hpp"
+#include "model/client_rules.hpp"
 #include "model/gres_request.hpp"
 #include "model/job.hpp"
 #include "model/partition.hpp"
 
 namespace flurm::sched {
+
+using model::ClientRule;
 
 /// Most nodes a job may ask for, so that sums of node counts stay small.
 inline constexpr std::uint32_t kNodesMax = 500000;
@@ -26,10 +28,9 @@ enum class Sharing : std::uint8_t {
 };
 
 struct Demand {
-  std::uint16_t release = 0;  // the client's protocol version: Slurm's releases place jobs differently
-  bool is_current() const { return release >= wire::v23_02; }
-  /// 26.05 gives each node of --spread-job the same number of tasks, and earlier releases fill cores first.
-  bool spreads_evenly() const { return spread && release >= wire::v26_05; }
+  model::ClientRules rules;  // of the client's release
+  bool follows(ClientRule rule) const { return rules.has(rule); }
+  bool spreads_evenly() const { return spread && follows(ClientRule::spreads_tasks_evenly); }
 
   // size; max_nodes and wanted_nodes already within the partition's limits
   std::uint32_t min_nodes = 1, max_nodes = kNodesMax, wanted_nodes = 1;

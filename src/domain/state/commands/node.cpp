@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/hostlist.hpp"
+#include "model/client_rules.hpp"
 #include "model/job_size.hpp"
 #include "model/node_topology.hpp"
 #include "model/restricted_cores.hpp"
@@ -117,7 +118,8 @@ void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
     requeue_running(state, id, kEnd, may_have_finished, std::string(may_have_finished ? kMayHaveRun : ""));
   } else {
     constexpr std::uint16_t kSetsNodeFailStatus = 17;
-    if (state.format >= kSetsNodeFailStatus && model::has_current_client(*job.request))
+    if (state.format >= kSetsNodeFailStatus &&
+        model::follows(*job.request, model::ClientRule::node_failure_sets_exit_code))
       edit_job(state, id, [](Job& changed) { changed.exit_code = 1; });
     end_running(state, id, JobBase::node_fail, JobReason::down_node, kEnd);
   }

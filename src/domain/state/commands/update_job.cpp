@@ -6,6 +6,7 @@
 #include "acct/claim.hpp"
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
+#include "model/client_rules.hpp"
 #include "model/gres_request.hpp"
 #include "model/job_size.hpp"
 #include "model/priority.hpp"
@@ -85,7 +86,8 @@ void change_request(JobRequest& r, const UpdateJobs& c) {
   });
   if (c.dependency_text) r.dependency = *c.dependency_text;
   if (c.min_nodes) r.node_counts = "";
-  if ((c.min_nodes || c.req_nodes) && model::has_current_client(r) && !model::lists_nodes_of_tasks(r))
+  if ((c.min_nodes || c.req_nodes) && model::follows(r, model::ClientRule::node_list_is_a_choice) &&
+      !model::lists_nodes_of_tasks(r))
     r.any_of_nodes = count_hosts(r.req_nodes.str()).value_or(0) > r.min_nodes;
   follow_counts(r, c);
 }
