@@ -125,6 +125,10 @@ class Picker {
     for (std::size_t wish = 0; wish < gres_left_.size(); ++wish)
       gres_left_[wish] -= static_cast<std::int64_t>(offers_[i].gres[wish]);
     total_cpus_ += cpus;
+    // A task does not span nodes, so the CPUs for part of one bring the job no nearer to its size.
+    const bool needs_whole_tasks = !d_.overcommit && d_.cpus_per_node >= d_.cpus_per_task &&
+                                   std::uint64_t{d_.tasks} * d_.cpus_per_task >= choice_.min_cpus;
+    if (needs_whole_tasks) cpus -= cpus % d_.cpus_per_task;
     cpus_left_ -= cpus;
     max_cpus_left_ -= cpus;
     --nodes_left_;

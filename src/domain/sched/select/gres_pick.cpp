@@ -316,10 +316,13 @@ class WishPicker {
       if (!pick_on(i, *rooms[i], pickings[i], total, others, counts[i])) return false;
       total += counts[i];
     }
-    if (counted_for_job())
-      for (std::size_t i = 0; i < nodes_.size() && total < wish_.per_job; ++i) {
+    for (const bool within_cpus : {true, false})  // first where the job already has the CPUs of --cpus-per-gpu
+      for (std::size_t i = 0; counted_for_job() && i < nodes_.size() && total < wish_.per_job; ++i) {
         if (rooms[i]->pool->devices == 0) continue;
-        pickings[i].for_job_anywhere(counts[i] + wish_.per_job - total);
+        std::uint64_t most = counts[i] + wish_.per_job - total;
+        const std::uint32_t cpus = pickings[i].total_cores() * nodes_[i].node->cpus_per_core;
+        if (within_cpus && wish_.cpus_each != 0) most = std::min<std::uint64_t>(most, cpus / wish_.cpus_each);
+        pickings[i].for_job_anywhere(most);
         total += pickings[i].taken() - counts[i];
         counts[i] = pickings[i].taken();
       }

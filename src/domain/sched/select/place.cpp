@@ -7,6 +7,7 @@
 #include "sched/select/choose.hpp"
 #include "sched/select/distribute.hpp"
 #include "sched/select/gpu_cores.hpp"
+#include "sched/select/required_cpus.hpp"
 #include "sched/select/topology.hpp"
 
 namespace flurm::sched {
@@ -584,6 +585,26 @@ std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(con
   return out;
 }
 
+bool Placer::complete_cpus(const Attempt& a, Taken taken, const std::vector<model::GresShare>& devices,
+                           Chosen& c) const {
+  const Demand& d = a.demand;
+  const NodeInfo& info = cluster_.node(c.node);
+  if (a.nodes_only || d.whole_node || has_required_cpus(d, info, devices, c)) return true;
+  CoreSet free(cluster_.words());
+  own_cores(d, c.node, free);
+  free_cores(a, c.node, taken, free);
+  const std::uint32_t partition_cpus = room_on(a, c.node, free).partition_cpus_used;
+  if (d.partition_cpus_per_socket_max != kInfinite32)
+    limit_sockets(d.partition_cpus_per_socket_max, info, a.usage.busy_by(a.partition, c.node), free);
+  if (restricts_cores(d, info))
+    limit_gpu_cores(d, info, a.usage.at(c.node), gpus_of_offer(d, info, offers_[c.node]), free);
+  for (std::uint32_t first = 0; d.unit == Unit::socket && first < info.core_count(); first += info.cores)
+    if (count(free, first, info.cores) < info.cores) clear(free, first, info.cores);
+  add_required_cpus(d, info, devices, free, c);
+  const bool is_within_limit = d.unit == Unit::socket || partition_cpus + c.cpus <= d.partition_cpus_per_node_max;
+  return is_within_limit && has_required_cpus(d, info, devices, c);
+}
+
 bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near, Holding& holding) {
   const Demand& d = a.demand;
   const std::size_t words = cluster_.words();
@@ -618,6 +639,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
     Chosen& c = chosen[i];
     const NodeInfo& info = cluster_.node(c.node);
     if (adds_cores) reach(c, (*gres)[i]);
+    if (!complete_cpus(a, taken, (*gres)[i], c)) return false;
     if (restricts_cores(d, info) && !a.nodes_only && !d.enforce_binding) {
       CoreSet free(words);
       own_cores(d, c.node, free);

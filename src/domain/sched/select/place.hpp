@@ -119,6 +119,9 @@ class Placer {
   Offer offer_from(const Attempt& attempt, NodeIndex node, Near near, Cores free, const Progress* progress);
   bool has_listed_tasks(const Attempt& attempt) const;
   bool give(const Attempt& attempt, const Bitmap& chosen, Taken taken, Near near, Holding& holding);
+  /// Adds the CPUs that `devices` and the job's options require. False if the job cannot have them.
+  bool complete_cpus(const Attempt& attempt, Taken taken, const std::vector<model::GresShare>& devices,
+                     Chosen& chosen) const;
   /// The devices of each chosen node; none when they cannot be had.
   std::optional<std::vector<std::vector<model::GresShare>>> devices_of(const Attempt& attempt,
                                                                        const std::vector<Chosen>& chosen, Taken taken,
