@@ -5,6 +5,7 @@
 
 #include "ctld/core.hpp"
 #include "fmt/format.h"
+#include "model/testing/devices.hpp"
 #include "sim/node.hpp"
 
 namespace flurm::sim {
@@ -29,10 +30,13 @@ std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vect
   std::string out = "ClusterName=" + cluster +
                     "\nSlurmUser=root\nAuthType=auth/munge\nMessageTimeout=10\n"
                     "ReturnToService=2\nMinJobAge=100000\nSelectType=select/cons_tres\nSelectTypeParameters=CR_CPU\n";
+  out += fmt::format("GresTypes={}\n", model::test::kGresTypes);
   for (const Machine* machine : controllers)
     out += fmt::format("SlurmctldHost={}({})\n", machine->name, machine->address);
   for (const Machine* machine : nodes)
-    out += fmt::format("NodeName={} NodeAddr={} CPUs={} RealMemory=4000\n", machine->name, machine->address, kNodeCpus);
+    out += fmt::format("NodeName={} NodeAddr={} Sockets={} CoresPerSocket={} RealMemory=4000 Gres={}\n", machine->name,
+                       machine->address, kNodeSockets, kNodeCpus / kNodeSockets,
+                       model::test::configured_gres(kNodeSockets));
   return out + "PartitionName=main Nodes=ALL Default=YES MaxTime=60 DefaultTime=60\n";
 }
 

@@ -2,6 +2,7 @@
 #include "sim/job_user.hpp"
 
 #include <csignal>
+#include "base/slurm_releases.hpp"
 #include "io/clock.hpp"
 #include "state/cluster_state.hpp"
 #include "wire/msg/crontab.hpp"
@@ -91,6 +92,10 @@ wire::JobDesc JobUser::new_job() {
   if (chance(0.2)) desc.min_cpus = desc.min_nodes = desc.max_nodes = 2;
   if (chance(0.3)) desc.partition = chance(0.8) ? kUrgentPartition : "extra,main";
   if (chance(0.2)) desc.licenses = kLicense;
+  if (chance(0.3)) {
+    desc.tres_per_node = one_of({"gres:gpu:1", "gres:gpu:2", "gres:gpu:3", "gres:shard:1", "gres:shard:2"});
+    if (chance(0.3)) desc.bitflags |= model::job_bit::gres_enforce_bind;
+  }
   if (chance(0.1)) desc.requeue = 0;
   if (chance(0.1)) desc.kill_on_node_fail = 0;
   if (chance(0.1)) desc.begin_time = io::now() + 2;
@@ -102,7 +107,8 @@ wire::JobDesc JobUser::new_job() {
 void JobUser::submit() {
   wire::JobDesc desc = new_job();
   const auto send = [&](wire::MsgType type, const auto& message) {
-    io::spawn(await_job(requester_.request(type, message), *desc.name));
+    const std::uint16_t client = wire::kVersions[number_between(0, wire::kVersions.size() - 1)];
+    io::spawn(await_job(requester_.request_as(client, type, message), *desc.name));
   };
   if (const auto other = pick(false); other && chance(0.3))
     desc.dependency =

@@ -8,9 +8,11 @@
 #include "fmt/format.h"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
+#include "model/testing/devices.hpp"
 #include "sim/faulty_launch.hpp"
 #include "sim/requester.hpp"
 #include "wire/msg/batch_job_launch.hpp"
+#include "wire/msg/gres.hpp"
 #include "wire/msg/job_complete.hpp"
 #include "wire/msg/kill_job.hpp"
 #include "wire/msg/node_registration.hpp"
@@ -113,10 +115,14 @@ io::Task<> Node::register_here() {
   status.node_name = status.hostname = machine_.name;
   status.cpus = kNodeCpus;
   status.boards = 1;
-  status.sockets = 1;
-  status.cores = kNodeCpus;
+  status.sockets = kNodeSockets;
+  status.cores = kNodeCpus / kNodeSockets;
   status.threads = 1;
   status.real_memory = 4000;
+  wire::GresNodeReport gres;
+  for (const model::GresRecord& each : model::test::reported_gres(kNodeSockets, status.cores, true))
+    gres.records.push_back({.count = each.count, .config_flags = each.flags, .cpus = each.cores, .name = each.name});
+  status.gres_info = codec::pack(gres, kVersion);
   status.flags = wire::slurmd_reg_flag_resp;
   status.version = "flurm-sim";
   for (const auto& [id, job] : jobs_)

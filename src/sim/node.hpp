@@ -18,7 +18,7 @@
 namespace flurm::sim {
 
 constexpr std::uint16_t kControllerPort = 6817, kNodePort = 6818;
-constexpr std::uint32_t kNodeCpus = 4;
+constexpr std::uint32_t kNodeCpus = 4, kNodeSockets = 2;
 
 /// What really happened, for the judge: nobody in the world sees it.
 struct Ledger {

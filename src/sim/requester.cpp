@@ -41,10 +41,10 @@ std::unique_ptr<rpc::Server> Requester::listen(std::uint16_t port, rpc::Handler 
   return rpc::Server::listen(*loop_, munge_, {.port = port}, std::move(handler)).value();
 }
 
-Requester::Call Requester::call_in_order(wire::MsgType type, std::string body) {
+Requester::Call Requester::call_in_order(std::uint16_t version, wire::MsgType type, std::string body) {
   Result<rpc::Response> response;
   for (const std::string& host : controllers_) {
-    auto calling = client_->call({host, kControllerPort}, type, body, version_, {});
+    auto calling = client_->call({host, kControllerPort}, type, body, version, {});
     response = co_await calling;
     const bool is_refused = !response && response.error().code == Errc::communications_connection;
     if (!is_refused && !has_code(response, Errc::in_standby_use_backup)) break;
@@ -52,12 +52,12 @@ Requester::Call Requester::call_in_order(wire::MsgType type, std::string body) {
   co_return response;
 }
 
-Requester::Call Requester::call(wire::MsgType type, std::string body) {
-  if (tries_in_order_) return call_in_order(type, std::move(body));
+Requester::Call Requester::call_as(std::uint16_t version, wire::MsgType type, std::string body) {
+  if (tries_in_order_) return call_in_order(version, type, std::move(body));
   const std::string& host = controllers_[World::the().random().between(0, controllers_.size() - 1)];
   rpc::CallOptions options;
   options.timeout_ms = 10'000;
-  return client_->call({host, kControllerPort}, type, std::move(body), version_, std::move(options));
+  return client_->call({host, kControllerPort}, type, std::move(body), version, std::move(options));
 }
 
 io::Task<> Requester::discard(Call call) { std::ignore = co_await call; }

@@ -38,10 +38,15 @@ class Requester {
   void try_in_order() { tries_in_order_ = true; }
   bool tries_in_order() const { return tries_in_order_; }
 
-  Call call(wire::MsgType type, std::string body = {});
+  Call call(wire::MsgType type, std::string body = {}) { return call_as(version_, type, std::move(body)); }
   template <class Message>
   Call request(wire::MsgType type, const Message& message) {
-    return call(type, codec::pack(message, version_));
+    return request_as(version_, type, message);
+  }
+  /// As a client of another release.
+  template <class Message>
+  Call request_as(std::uint16_t version, wire::MsgType type, const Message& message) {
+    return call_as(version, type, codec::pack(message, version));
   }
   /// For requests whose response does not matter.
   template <class Message>
@@ -56,7 +61,8 @@ class Requester {
   Process& process() const { return *process_; }
 
  private:
-  Call call_in_order(wire::MsgType type, std::string body);
+  Call call_as(std::uint16_t version, wire::MsgType type, std::string body);
+  Call call_in_order(std::uint16_t version, wire::MsgType type, std::string body);
 
   Machine& machine_;
   std::vector<std::string> controllers_;

@@ -4,6 +4,7 @@
 #include <map>
 #include "acct/limit_reason.hpp"
 #include "model/dependency.hpp"
+#include "model/testing/devices.hpp"
 #include "sim/node.hpp"
 #include "sim/site_settings.hpp"
 
@@ -84,9 +85,13 @@ std::string_view why_not_allowed(const state::ClusterState& before, const state:
 std::string check_resources(const state::ClusterState& state) {
   std::map<model::NodeId, std::uint32_t> cpus;
   std::map<JobId, std::uint32_t> tasks;
+  model::test::DeviceUse devices;
   unsigned licenses = 0;
   const std::string found = first_violation(state.active, [&](const Job& job) -> std::string {
     if (!job.allocation) return {};
+    for (const model::NodeShare& share : job.allocation->shares)
+      if ((job.state.suspended() || job.state.running()) && !devices.add(share))
+        return fmt::format("job {} has another job's GPU on node {}", job.id.v, share.node);
     // A job forgets its suspension when its nodes have powered up, so then only check_starts() can tell.
     for (const model::NodeShare& share : job.allocation->shares) {
       if (state.settings.power.enabled || !holds_cpus(job, share.node)) continue;

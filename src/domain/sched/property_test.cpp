@@ -6,6 +6,9 @@
 #include <optional>
 #include <set>
 
+#include "base/slurm_releases.hpp"
+#include "model/gres_request.hpp"
+#include "model/testing/devices.hpp"
 #include "sched/backfill/backfill.hpp"
 #include "sched/queue/queue.hpp"
 #include "sched/testing/draw.hpp"
@@ -20,18 +23,24 @@ namespace {
 /// Generated worlds that show something are rare enough to want more than RapidCheck's hundred.
 const bool kMoreRuns = setenv("RC_PARAMS", "max_success=300 seed=1", 0) == 0;
 
-/// Small worlds: a few shapes of nodes, two partitions that overlap.
+/// Small worlds: a few shapes of nodes, most with GPUs, and two partitions that overlap.
 World make_small_world() {
   World w;
+  w.view.settings.gres_types = model::test::kGresTypes;
   const int kinds = pick(1, 4);
   int node = 1;
   for (int kind = 0; kind < kinds; ++kind) {
     const auto sockets = *rc::gen::element<std::uint16_t>(1, 2);
     const auto cores = *rc::gen::element<std::uint16_t>(1, 2, 4);
     const auto threads = *rc::gen::element<std::uint16_t>(1, 2);
+    const bool has_gpus = pick(0, 4) != 0, has_affinity = pick(0, 3) != 0;
     for (int i = pick(1, 4); i > 0; --i) {
       model::Node& added = w.add_node("n" + std::to_string(node++), sockets, cores, threads);
       added.config.weight = *rc::gen::element<std::uint32_t>(1, 1, 5);
+      if (has_gpus) {
+        added.config.gres = model::test::configured_gres(sockets);
+        added.gres_reported = model::test::reported_gres(sockets, cores, has_affinity);
+      }
       if (pick(0, 8) == 0) added.flags |= model::node_flag::drain;
     }
   }
@@ -44,13 +53,32 @@ World make_small_world() {
   return w;
 }
 
+/// Leaves the request as it is if the options contradict each other.
+void add_gres(model::JobRequest& request) {
+  using model::JobRequest;
+  JobRequest with = request;
+  const auto option =
+      *rc::gen::element(&JobRequest::tres_per_node, &JobRequest::tres_per_job, &JobRequest::tres_per_task);
+  const bool is_shard = option == &JobRequest::tres_per_node && pick(0, 2) == 0;
+  with.*option = (is_shard ? "gres:shard:" : "gres:gpu:") + std::to_string(pick(1, 3));
+  if (!is_shard && with.cpus_per_task == kNoVal16 && pick(0, 3) == 0) with.cpus_per_tres = "gres:gpu:2";
+  if (pick(0, 4) == 0) with.bitflags |= model::job_bit::gres_enforce_bind;
+  if (with.min_nodes == kNoVal32) with.min_nodes = 1;
+  model::Settings settings;
+  settings.gres_types = model::test::kGresTypes;
+  if (model::settle_gres(with, settings)) request = std::move(with);
+}
+
 JobSpec make_spec() {
   JobSpec spec;
+  spec.request.client_version = *rc::gen::elementOf(wire::kVersions);
   const auto often_not = [](auto value) { return pick(0, 3) == 0 ? std::optional(value) : std::nullopt; };
   if (const auto n = often_not(pick<std::uint32_t>(1, 12))) std::move(spec).tasks(*n);
   if (const auto n = often_not(pick<std::uint16_t>(1, 5))) std::move(spec).cpus_per_task(*n);
   if (const auto n = often_not(pick<std::uint32_t>(1, 5))) std::move(spec).nodes(*n);
   if (const auto m = often_not(*rc::gen::element<std::uint64_t>(0, 500, 4000, 8000))) std::move(spec).memory(*m);
+  if (spec.request.pn_min_memory != kNoVal64) spec.request.bitflags |= model::job_bit::memory_set;
+  if (pick(0, 3) == 0) add_gres(spec.request);
   if (pick(0, 8) == 0) std::move(spec).exclusive();
   if (pick(0, 8) == 0) spec.request.shared = *rc::gen::element<std::uint16_t>(1, 2);
   if (pick(0, 8) == 0) std::move(spec).on("n1");
@@ -94,10 +122,12 @@ void check_nobody_is_given_too_much(const World& w) {
     int jobs = 0, whole = 0;
   };
   std::map<model::NodeId, Given> given;
+  model::test::DeviceUse devices;
   w.view.active.for_each([&](std::uint64_t, const std::shared_ptr<const model::Job>& job) {
     for (const model::NodeShare& share : job->allocation->shares) {
       Given& all = given[share.node];
       const model::Node& node = *w.view.nodes.find(share.node);
+      RC_ASSERT(devices.add(share));
       all.memory += share.memory_mib;
       all.cores.resize(share.cores.size());
       ++all.jobs;

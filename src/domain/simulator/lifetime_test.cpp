@@ -3,8 +3,6 @@
 // FLURM_SEEDS=5000 runs more; FLURM_SEED=17 runs one and prints its outcomes.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-
 #include "fmt/ranges.h"
 #include "simulator/testing/history.hpp"
 #include "state/format.hpp"
@@ -16,11 +14,6 @@ namespace {
 constexpr int kStepsWithRequests = 40, kSteps = 70;
 /// Of release 0.3.0, which keeps its faults.
 constexpr std::uint16_t kReleasedFormat = 15;
-
-std::uint64_t number_in(const char* variable, std::uint64_t usual) {
-  const char* text = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): one thread
-  return text ? std::strtoull(text, nullptr, 10) : usual;
-}
 
 /// A history on a cluster that purges early.
 struct Recording {

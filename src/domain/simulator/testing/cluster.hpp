@@ -25,7 +25,9 @@ class Cluster {
   static constexpr std::int64_t kStepS = 5;
   static constexpr std::uint32_t kUser = 1000;
 
-  Cluster(const std::string& slurm_conf, std::uint16_t format) {
+  /// Each node reports `gres`.
+  Cluster(const std::string& slurm_conf, std::uint16_t format, std::vector<model::GresRecord> gres = {})
+      : gres_(std::move(gres)) {
     std::vector<conf::Diagnostic> diagnostics;
     config_ = conf::parse_slurm_conf(slurm_conf, "slurm.conf", {}, diagnostics).value();
     FLURM_CHECK(!conf::has_errors(diagnostics), "{}", conf::first_error(diagnostics, 0));
@@ -70,7 +72,7 @@ class Cluster {
   void register_node(const std::string& name) {
     const model::Node* node = state_.node(name);
     if (!node) return;
-    state::RegisterNode report{.name = name, .running_jobs = node->jobs, .config_overrides = true};
+    state::RegisterNode report{.name = name, .running_jobs = node->jobs, .config_overrides = true, .gres = gres_};
     std::ranges::copy(node->completing_jobs, std::back_inserter(report.running_jobs));
     run(std::move(report));
   }
@@ -152,6 +154,7 @@ class Cluster {
   }
   void note(const std::string& what) { outcomes_.push_back(fmt::format("{} s: {}", state_.now.v % 100'000, what)); }
 
+  std::vector<model::GresRecord> gres_;
   conf::Config config_;
   sched::Limits limits_;
   sched::Planner planner_;

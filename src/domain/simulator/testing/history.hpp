@@ -1,21 +1,20 @@
 // simulator/testing/history.hpp — for tests: a site and the requests of its people, drawn from a seed.
 #pragma once
-#include <random>
-
 #include "base/slurm_releases.hpp"
 #include "simulator/testing/cluster.hpp"
+#include "simulator/testing/dice.hpp"
 
 namespace flurm::simulator::test {
 
 /// It holds all its choices, so it can be repeated on another cluster.
 using Request = std::function<void(Cluster&)>;
 
-class History {
+class History : private Dice {
  public:
   static constexpr std::array kDynamicNodes{"d1", "d2", "d3"};
   static constexpr const char* kReservation = "reserved";
 
-  explicit History(std::uint64_t seed) : dice_(seed) {}
+  explicit History(std::uint64_t seed) : Dice(seed) {}
 
   /// Without MinJobAge.
   std::string draw_slurm_conf() {
@@ -43,12 +42,6 @@ class History {
   }
 
  private:
-  std::uint32_t below(std::size_t limit) { return static_cast<std::uint32_t>(dice_() % limit); }
-  bool chance(std::uint32_t percent) { return below(100) < percent; }
-  template <class T>
-  T one_of(std::initializer_list<T> choices) {
-    return choices.begin()[below(choices.size())];
-  }
   const model::Job& any_job(const state::ClusterState& state) {
     std::vector<const model::Job*> jobs;
     state.jobs.for_each([&](std::uint64_t, const auto& job) {
@@ -149,8 +142,6 @@ class History {
       cluster.register_node(name);
     };
   }
-
-  std::mt19937_64 dice_;
 };
 
 }  // namespace flurm::simulator::test
