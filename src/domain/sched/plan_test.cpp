@@ -128,6 +128,18 @@ TEST_F(PlanTest, ArrayTasksStartOneByOneUpToTheirLimit) {
   EXPECT_EQ(reason(array), JobReason::array_task_limit);
 }
 
+TEST_F(PlanTest, tasks_with_their_own_records_start_by_index_although_the_last_has_the_id_of_the_array) {
+  const JobId last = w.submit(job()), first = w.submit(job());
+  for (const JobId id : {last, first}) {
+    auto task = std::make_shared<model::Job>(*w.view.pending.find(id.v));
+    task->array = model::ArrayPart{.array_job = last, .task = id == first ? 1U : 2U, .max_running = 1};
+    w.view.pending.set(id.v, task);
+  }
+  const Plan plan = w.step();
+  ASSERT_EQ(plan.starts.size(), 1u);
+  EXPECT_EQ(plan.starts[0].job, first);
+}
+
 TEST(Plan, a_node_of_wide_cores_leaves_one_of_narrow_cores_its_part) {
   for (const std::uint16_t cr_type : {0x14, 0x12}) {
     World w;

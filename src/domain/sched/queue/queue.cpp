@@ -31,6 +31,13 @@ bool waits_for_nobody(const model::Job& job) {
   return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.staged_in() && !job.awaits_lock();
 }
 
+JobId family_of(const model::Job& job) { return job.array ? job.array->array_job : job.id; }
+
+std::uint32_t first_task_of(const model::Job& job) {
+  if (!job.array) return 0;
+  return job.array->pending.empty() ? job.array->task : job.array->pending.first();
+}
+
 /// A job that is expedited comes before all others.
 std::uint32_t priority_in(const model::PriorityScale* scale, const model::Job& job, const model::Partition& partition) {
   return job.state.has(model::job_flag::expediting) ? kInfinite32 : model::priority_of(scale, job, partition);
@@ -69,8 +76,8 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
 
 bool comes_before(const QueueEntry& a, const QueueEntry& b) {
   const bool a_apart = a.reservation == kNoReservation, b_apart = b.reservation == kNoReservation;
-  return std::tuple(a_apart, b.tier, b.priority, a.submitted, a.id.v, a.partition, a.reservation) <
-         std::tuple(b_apart, a.tier, a.priority, b.submitted, b.id.v, b.partition, b.reservation);
+  return std::tuple(a_apart, b.tier, b.priority, a.submitted, a.family.v, a.task, a.id.v, a.partition, a.reservation) <
+         std::tuple(b_apart, a.tier, a.priority, b.submitted, b.family.v, b.task, b.id.v, b.partition, b.reservation);
 }
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
@@ -206,6 +213,8 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
                          .tier = tier_in(job, *partition.config),
                          .priority = priority_in(scale, job, *partition.config),
                          .submitted = static_cast<std::uint32_t>(job.submit_time.v),
+                         .family = family_of(job),
+                         .task = first_task_of(job),
                          .id = job.id,
                          .partition = static_cast<std::uint32_t>(index),
                          .job = place,
@@ -240,6 +249,8 @@ void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& clus
                           .tier = tier_in(*queued.job, partition),
                           .priority = priority_in(scale, *queued.job, partition),
                           .submitted = static_cast<std::uint32_t>(queued.job->submit_time.v),
+                          .family = family_of(*queued.job),
+                          .task = first_task_of(*queued.job),
                           .id = queued.job->id,
                           .partition = static_cast<std::uint32_t>(index)});
       });

@@ -76,6 +76,8 @@ struct QueueEntry {
   ReservationIndex reservation = kNoReservation;
   std::uint32_t tier = 0, priority = 0;
   std::uint32_t submitted = 0;  // the job's submit time, which a requeue renews
+  JobId family;                 // its array, or the job itself: the ids of tasks do not follow their indices
+  std::uint32_t task = 0;       // the lowest index that it stands for
   JobId id;
   std::uint32_t partition = 0;
   std::uint32_t job = 0;         // in Queue::jobs()
