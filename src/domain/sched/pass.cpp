@@ -12,6 +12,32 @@ namespace flurm::sched {
 
 using model::JobReason;
 
+namespace {
+
+/// Moves `holding` onto `nodes` as far as it fits there. Of its other nodes it keeps the first ones that it needs.
+void prefer_nodes(Placer& placer, const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes,
+                  Holding& holding) {
+  if (nodes.none()) return;
+  std::vector<NodeIndex> others;
+  for (const Share& share : holding.shares)
+    if (!nodes.test(share.node)) others.push_back(share.node);
+  const std::size_t least = std::min<std::size_t>(holding.shares.size(), shape.demand.wanted_nodes);
+  for (std::size_t too_few = 0, enough = others.size(); too_few + 1 < enough;) {
+    const std::size_t kept = (too_few + enough) / 2;
+    Bitmap some = nodes;
+    for (std::size_t i = 0; i < kept; ++i) some.set(others[i]);
+    Holding trial;
+    if (placer.fits(shape, user, usage, some, trial) && trial.shares.size() >= least) {
+      holding = std::move(trial);
+      enough = kept;
+    } else {
+      too_few = kept;
+    }
+  }
+}
+
+}  // namespace
+
 Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer,
            const Limits& limits, TimeS now, AssocLimits assoc_limits, std::optional<Preemption> preemption)
     : view_(view),
@@ -232,12 +258,12 @@ Outcome Pass::place_beside(const QueueEntry& entry, const Shape& shape, const Re
   const Bitmap nodes = access.closed == Closed::no ? available & access.nodes : Bitmap(cluster_.size());
   placer_.bar(access.barred.get());
   const bool is_flex = apart && !reservations_.config(entry.reservation).binds();
-  const bool fits_inside =
-      is_flex &&
-      placer_.fits(shape, user, usage, shape.nodes & nodes & reservations_.nodes(entry.reservation), holding);
+  const Bitmap inside = is_flex ? shape.nodes & nodes & reservations_.nodes(entry.reservation) : Bitmap();
+  const bool fits_inside = is_flex && placer_.fits(shape, user, usage, inside, holding);
   const Outcome outcome = fits_inside
                               ? Outcome::placed
                               : placer_.place(shape, user, usage, nodes, holding, apart ? &access.nodes : nullptr);
+  if (is_flex && !fits_inside && outcome == Outcome::placed) prefer_nodes(placer_, shape, user, usage, inside, holding);
   placer_.bar(nullptr);
   if (outcome == Outcome::never && access.overlap) return Outcome::reserved;
   if (outcome == Outcome::not_available && access.closed == Closed::maintenance) return Outcome::maintenance;

@@ -100,6 +100,14 @@ TEST(Reserved, before_it_begins_its_jobs_wait) {
   EXPECT_EQ(where(w, strict), "n1");
 }
 
+TEST(Reserved, a_flex_job_that_is_larger_than_its_reservation_uses_all_of_it) {
+  World w = four_nodes();
+  w.reserve("flex", "n4", 0, kHour).flags = flag::flex;
+  const JobId flex = w.submit(job().nodes(2).of(1000).within("flex"));
+  w.step();
+  EXPECT_EQ(where(w, flex), "n[1,4]");
+}
+
 TEST(Reserved, maintenance_of_all_is_told) {
   World w = four_nodes();
   w.reserve("maint", "n[1-4]", 600, kHour).flags = flag::maint | flag::spec_nodes | flag::all_nodes;
