@@ -94,6 +94,7 @@ Preemption::Preemption(const View& view, const Inventory& inventory, const model
 
 bool Preemption::leaves(const model::Job& job) const {
   if (!job.state.completing() && !job.preempt_time) return false;
+  if (job.state.running()) return true;  // the next tick ends it, however long ago its grace time ended in an outage
   return now_ - job.end_time < view_.settings.kill_wait_s + kPatienceS;
 }
 

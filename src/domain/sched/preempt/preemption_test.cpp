@@ -150,6 +150,9 @@ TEST_F(PreemptionTest, a_job_in_its_grace_time_is_waited_for_and_a_stuck_one_is_
   EXPECT_TRUE(w.step().preempted.empty());
   EXPECT_EQ(w.view.pending.find(high.v)->start_time, w.now + 200);
   w.now = w.now + 1000;
+  EXPECT_TRUE(w.step().preempted.empty()) << "after an outage, it has not been ended yet";
+  clean_up(one);
+  w.now = w.now + 1000;
   EXPECT_EQ(preempted(w.step()), Ids{two});
 }
 
