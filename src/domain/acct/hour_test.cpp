@@ -107,6 +107,21 @@ TEST(Hour, an_idle_reservation_is_laid_to_those_who_could_use_it) {
   EXPECT_EQ(usage.unused[0].wall, 800);
 }
 
+TEST(Hour, overlapping_occurrences_of_a_reservation_count_once) {
+  Reservation first;
+  first.name = "r";
+  first.id = 3;
+  first.tres = "1=4";
+  first.assocs = "5";
+  first.start = TimeS{1000};
+  first.end = TimeS{37000};
+  Reservation next = first;
+  next.id = 4;
+  next.start = TimeS{11000};
+  next.end = TimeS{47000};
+  EXPECT_EQ(sums({cluster_of("1=8")}, {}, {first, next}).assocs.at({kAssoc, tres_cpu}), 4u * 3600);
+}
+
 TEST(Hour, without_a_controller_there_is_no_cluster_but_jobs_are_charged) {
   const HourUsage usage = sums({}, {job(kStart, kEnd, {{tres_cpu, 1}})});
   EXPECT_TRUE(usage.cluster.empty());
