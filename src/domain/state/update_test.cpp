@@ -46,6 +46,20 @@ TEST(UpdateJobs, a_users_hold_does_not_replace_an_operators_that_came_just_befor
   EXPECT_EQ(w.at(id).reason, model::JobReason::held_admin);
 }
 
+TEST(UpdateJobs, an_explicit_priority_clears_the_nice_value) {
+  World w;
+  w.use_newest_format();
+  const JobId id = w.submit();
+  UpdateJobs update{.targets = {{.job = id, .tasks = {}}}, .by_operator = true};
+  update.nice = kNiceOffset + 100;
+  w.run(update);
+  ASSERT_EQ(w.at(id).request->nice, kNiceOffset + 100);
+  update.nice.reset();
+  update.priority = 5;
+  ASSERT_EQ(w.run(update).code, Errc::success);
+  EXPECT_EQ(w.at(id).request->nice, kNiceOffset);
+}
+
 TEST(UpdateJobs, an_operators_hold_needs_an_operator_after_another_reason_replaced_it) {
   for (const std::uint16_t format : {kGuardsMaxRequeueHolds, kRestrictsUserUpdates}) {
     World w;

@@ -29,6 +29,8 @@ using model::JobReason;
 using model::JobRequest;
 namespace rule = model::job_rule;
 
+/// From this format on, a priority that an operator sets clears the nice value.
+constexpr std::uint16_t kPriorityClearsNice = 18;
 /// From this format on, dependencies and reservations are checked as at submission, and a release ends REQUEUE_HOLD.
 constexpr std::uint16_t kChecksUpdatesAsSubmissions = 17;
 
@@ -157,6 +159,11 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScal
     if (!c.by_operator && asked > priority_now(state, job, scale)) return Errc::access_denied;
     job.priority = asked;
     job.direct_set_priority = c.by_operator;
+    if (state.format >= kPriorityClearsNice && c.by_operator && !c.nice && job.request->nice != kNiceOffset) {
+      auto request = std::make_shared<JobRequest>(*job.request);
+      request->nice = kNiceOffset;
+      job.request = std::move(request);
+    }
   }
   const bool was_held = job.reason == JobReason::held_admin || job.reason == JobReason::held_user ||
                         job.reason == JobReason::max_requeue || job.reason == JobReason::reservation_deleted;
