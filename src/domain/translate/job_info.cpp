@@ -128,14 +128,17 @@ TimeS preemptable_time(const state::ClusterState& state, const Job& job) {
 void set_times(const state::ClusterState& state, wire::JobInfo& info, const Job& job) {
   info.submit_time = job.submit_time;
   info.eligible_time = job.eligible_time;
-  if (!info.eligible_time && job.request->begin_time >= job.submit_time) info.eligible_time = job.request->begin_time;
+  const TimeS begin = job.request->begin_time;
+  const bool has_missed_begin =
+      job.state.pending() && job.priority != 0 && !job.dependencies.empty() && begin < state.now;
+  if (!info.eligible_time && begin >= job.submit_time && !has_missed_begin) info.eligible_time = begin;
   if (state::is_deferred(state, job) || job.reason == model::JobReason::invalid_qos) info.eligible_time = {};
   if (job.started_by != model::StartedBy::submission) info.accrue_time = job.accrue_time;
   info.start_time = job.start_time;
   info.end_time = job.end_time;
   if (job.state.pending()) {
     if (job.priority == 0) info.start_time = {};  // the scheduler's estimate from before the hold
-    if (!info.start_time && job.request->begin_time > job.submit_time) info.start_time = job.request->begin_time;
+    if (!info.start_time && begin > state.now) info.start_time = begin;
     if (info.start_time && info.time_limit != kNoVal32 && info.time_limit != kInfinite32)
       info.end_time = info.start_time + std::int64_t{info.time_limit} * 60;
   }

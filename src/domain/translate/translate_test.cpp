@@ -99,6 +99,21 @@ TEST(JobInfo, a_jobs_life) {
   EXPECT_EQ(info.nodes, "n2");
 }
 
+TEST(JobInfo, a_begin_time_that_has_passed_is_not_shown_for_a_dependent_job) {
+  World w;
+  w.use_newest_format();
+  state::SubmitJob submit = w.job();
+  const TimeS begin = w.now + 100;
+  submit.request.begin_time = begin;
+  submit.dependencies = *model::parse_dependencies("afterok:" + std::to_string(w.submit().v));
+  const JobId id = w.run(std::move(submit)).job;
+  EXPECT_EQ(job_info(w.state, w.at(id), 0).start_time, begin);
+  w.now = begin + 1;
+  w.submit();
+  EXPECT_FALSE(job_info(w.state, w.at(id), 0).start_time);
+  EXPECT_FALSE(job_info(w.state, w.at(id), 0).eligible_time);
+}
+
 TEST(JobInfo, arrays_show_their_tasks_and_throttle) {
   World w;
   state::SubmitJob submit = w.job();
