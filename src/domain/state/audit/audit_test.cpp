@@ -52,6 +52,15 @@ struct AuditedWorld : test::World {
   }
 };
 
+TEST(Audit, gives_no_number_for_a_priority_that_is_computed) {
+  AuditedWorld w;
+  w.state.settings.multifactor = true;
+  UpdateJobs update{.targets = {{.job = w.submit()}}, .by_operator = true};
+  update.priority = 5000U;
+  w.by(kRoot, update);
+  EXPECT_EQ(w.last_text(), "job.update success; job 1 priority:multifactor>5000");
+}
+
 TEST(Audit, records_the_old_and_new_values_of_a_job) {
   AuditedWorld w;
   const JobId job = w.submit();

@@ -139,11 +139,18 @@ Owner job_owner(const model::Job& job) {
   return {job.request->user_id, job.request->account.str(), job.request->mcs_label.str()};
 }
 
-std::vector<Change> job_changes(const model::Job& before, const model::Job& after, std::uint16_t format) {
+std::vector<Change> job_changes(const model::Job& before, const model::Job& after, std::uint16_t format,
+                                bool is_multifactor) {
+  // With priority/multifactor, the stored number means nothing unless the job is held or an operator has set it.
+  constexpr std::uint16_t kNamesComputedPriority = 18;
+  const auto priority_text = [&](const model::Job& job) {
+    const bool is_computed = is_multifactor && job.priority != 0 && !job.direct_set_priority;
+    return is_computed && format >= kNamesComputedPriority ? "multifactor" : std::to_string(job.priority);
+  };
   Differences d;
   d.compare("state", job_state_text(before), job_state_text(after));
   d.compare("hold", hold_text(before), hold_text(after));
-  d.compare("priority", before.priority, after.priority);
+  if (before.priority != after.priority) d.compare("priority", priority_text(before), priority_text(after));
   d.compare("time_limit", before.time_limit, after.time_limit, minutes_text);
   d.compare("partition", before.partition, after.partition);
   d.compare("dependency", before.dependencies, after.dependencies, model::dependencies_text);

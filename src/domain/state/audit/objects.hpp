@@ -13,7 +13,8 @@ std::string job_name(const model::Job& job);
 std::string step_name(const model::Job& job, std::uint32_t slot);
 Owner job_owner(const model::Job& job);
 
-std::vector<Change> job_changes(const model::Job& before, const model::Job& after, std::uint16_t format);
+std::vector<Change> job_changes(const model::Job& before, const model::Job& after, std::uint16_t format,
+                                bool is_multifactor);
 /// Jobs that start and end on a node do not count as changes.
 std::vector<Change> node_changes(const model::Node& before, const model::Node& after);
 std::vector<Change> cluster_changes(const ClusterState& before, const ClusterState& after);
