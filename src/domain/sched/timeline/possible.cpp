@@ -126,8 +126,10 @@ Result<std::uint32_t> possible_in(const model::JobRequest& request, std::size_t 
       refusal = fail(Errc::requested_node_config_unavailable, "Problem using reservation");
       continue;
     }
-    placer.bar(access.barred.get());
-    refusal = possible(request, partition, cluster, settings, placer, &access.nodes);
+    // A FLEX job can wait for the nodes of other reservations, like a job without one.
+    const bool is_flex = !reservations.config(own).binds();
+    placer.bar(is_flex ? nullptr : access.barred.get());
+    refusal = possible(request, partition, cluster, settings, placer, is_flex ? nullptr : &access.nodes);
     placer.bar(nullptr);
     if (refusal) break;
   }

@@ -108,6 +108,19 @@ TEST(Reserved, a_flex_job_that_is_larger_than_its_reservation_uses_all_of_it) {
   EXPECT_EQ(where(w, flex), "n[1,4]");
 }
 
+TEST(Reserved, a_flex_job_waits_for_the_nodes_of_another_reservation) {
+  World w = four_nodes();
+  w.reserve("flex", "n4", 0, kHour).flags = flag::flex;
+  w.reserve("other", "n3", 0, 60);
+  const JobSpec all = job().nodes(4).of(1000).within("flex");
+  EXPECT_TRUE(can_ever_run(w.view, all.request, *w.view.partitions.front(), w.now));
+  const JobId flex = w.submit(all);
+  EXPECT_TRUE(w.step().starts.empty());
+  w.now = w.now + 61;
+  w.step();
+  EXPECT_EQ(where(w, flex), "n[1-4]");
+}
+
 TEST(Reserved, maintenance_of_all_is_told) {
   World w = four_nodes();
   w.reserve("maint", "n[1-4]", 600, kHour).flags = flag::maint | flag::spec_nodes | flag::all_nodes;
