@@ -556,8 +556,12 @@ void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status) {
 
 namespace {
 
+/// Format from which on a requeued job that ends before its next run names no failed node.
+constexpr std::uint16_t kForgetsFailedNode = 18;
+
 void end_one_pending(ClusterState& state, JobId id, JobBase base, std::optional<model::JobReason> reason) {
   edit_job(state, id, [&](Job& job) {
+    if (state.format >= kForgetsFailedNode && !job.allocation) job.failed_node.clear();
     job.state = {base, 0};
     if (reason) {
       job.reason = *reason;

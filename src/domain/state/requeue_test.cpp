@@ -87,6 +87,32 @@ TEST(Requeue, an_expedited_one_after_a_failed_node_comes_first) {
   EXPECT_FALSE(w.at(id).state.has(job_flag::expediting));
 }
 
+TEST(Requeue, of_an_array_includes_the_tasks_that_have_run_while_others_still_do) {
+  World w;
+  w.use_newest_format();
+  const JobId array = w.submit_array("0-2");
+  w.cancel({{.job = array, .tasks = *model::TaskSet::parse("1", 9)}});
+  w.start(array, 0, 1, 0);
+  w.start(array, 1, 1, 2);
+  const JobId failed = w.state.array_task(array, 0)->id;
+  w.finish(failed, 1 << 8);
+  w.run(RequeueJobs{.targets = {{.job = array, .whole_array = true}}});
+  EXPECT_TRUE(w.at(failed).state.pending());
+  EXPECT_EQ(w.at(array).state.base, model::JobBase::pending);
+  EXPECT_EQ(w.shown(w.state.array_task(array, 1)->id), "CANCELLED");
+}
+
+TEST(Requeue, one_that_is_cancelled_before_its_next_run_names_no_failed_node) {
+  World w;
+  w.use_newest_format();
+  const JobId id = w.submit();
+  w.start(id);
+  w.run(NodesSeen{.answered = {}, .silent = {}, .down = {0}});
+  ASSERT_TRUE(w.at(id).state.pending());
+  w.cancel({{.job = id}});
+  EXPECT_TRUE(w.at(id).failed_node.empty());
+}
+
 TEST(Requeue, an_expedited_one_after_a_failed_script_needs_a_failed_epilog) {
   World w;
   w.use_newest_format();

@@ -161,6 +161,18 @@ Errc suspend(ClusterState& state, JobId id, bool resume) {
   return code;
 }
 
+/// While an array has tasks that have not ended, resolve() gives only those. This adds the others that have run.
+std::vector<Target> with_ended_tasks(const ClusterState& state, std::vector<Target> targets) {
+  for (std::size_t i = 0, given = targets.size(); i < given; ++i) {
+    if (!targets[i].whole_array) continue;
+    const auto records = state.with_array(targets[i].job);
+    if (std::ranges::all_of(records, [](const Job* each) { return each->state.ended(); })) continue;
+    for (const Job* each : records)
+      if (each->state.ended() && each->allocation) targets.push_back({.job = each->id});
+  }
+  return targets;
+}
+
 /// Runs `one` on every job the targets mean, and reports each.
 template <class One>
 Reply for_targets(ClusterState& state, const std::vector<Target>& targets, Split split, One&& one) {
@@ -199,7 +211,10 @@ Reply apply_to(ClusterState& state, const CancelJobs& command) {
 }
 
 Reply apply_to(ClusterState& state, const RequeueJobs& command) {
-  return for_targets(state, command.targets, Split::each, [&](JobId id) { return requeue(state, id, command); });
+  constexpr std::uint16_t kRequeuesEndedTasks = 18;
+  const bool includes_ended = state.format >= kRequeuesEndedTasks && !command.forced;
+  return for_targets(state, includes_ended ? with_ended_tasks(state, command.targets) : command.targets, Split::each,
+                     [&](JobId id) { return requeue(state, id, command); });
 }
 
 Reply apply_to(ClusterState& state, const SuspendJobs& command) {
