@@ -4,6 +4,7 @@
 #include <csignal>
 #include "base/slurm_releases.hpp"
 #include "io/clock.hpp"
+#include "sim/node.hpp"
 #include "state/cluster_state.hpp"
 #include "wire/msg/crontab.hpp"
 #include "wire/msg/job_complete.hpp"
@@ -94,7 +95,9 @@ wire::JobDesc JobUser::new_job() {
   if (chance(0.2)) desc.licenses = kLicense;
   if (chance(0.3)) {
     desc.tres_per_node = one_of({"gres:gpu:1", "gres:gpu:2", "gres:gpu:3", "gres:shard:1", "gres:shard:2"});
-    if (chance(0.3)) desc.bitflags |= model::job_bit::gres_enforce_bind;
+    // A job that is submitted before the nodes register is not rejected if one socket cannot hold it.
+    if (desc.min_cpus <= kNodeCpus / kNodeSockets && desc.tres_per_node != "gres:gpu:3" && chance(0.6))
+      desc.bitflags |= model::job_bit::gres_enforce_bind;
   }
   if (chance(0.1)) desc.requeue = 0;
   if (chance(0.1)) desc.kill_on_node_fail = 0;

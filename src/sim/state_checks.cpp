@@ -129,8 +129,9 @@ std::string check_given_back(const state::ClusterState& state, const std::set<st
 std::string check_drained(const state::ClusterState& state) {
   std::string found = first_violation(state.jobs, [&](const Job& job) -> std::string {
     if (!job.state.finished())
-      return fmt::format("job {} is stuck in {} ({})", job.id.v, model::job_state_name(job.state),
-                         acct::reason_name(job.reason));
+      return fmt::format("job {} is stuck in {} ({}), with {} CPUs, GRES '{}' and flags {:#x}", job.id.v,
+                         model::job_state_name(job.state), acct::reason_name(job.reason), job.request->min_cpus,
+                         job.request->tres_per_node.str(), job.request->bitflags);
     if (!job.array) return {};
     std::uint32_t tasks = 0;
     for (const Job* record : state.with_array(job.array->array_job)) tasks += record->pending_count();
