@@ -25,11 +25,19 @@ constexpr std::int64_t kPingWithoutTimeoutS = 10;
 
 TimeS steady_now() { return {static_cast<std::int64_t>(io::monotonic_ms() / 1000)}; }
 
-/// With clock skew, a registration cannot tell whether a job began before a reboot. The leader only plans a second
-/// look if it handles that registration itself.
+/// With clock skew, a registration cannot tell whether a job began before a reboot.
 bool may_have_lost_jobs(const Node& node, TimeS now, std::int64_t ping_interval_s) {
   constexpr std::int64_t kClockSkewMaxS = 300;
   return !node.jobs.empty() && now - node.boot_time < kClockSkewMaxS + 2 * ping_interval_s;
+}
+
+/// A job that started less than BatchStartTimeout before `listed_at` is not missed in a registration of that time.
+/// Returns when to ask for another one, or never.
+TimeS second_look(const state::ClusterState& state, const Node& node, TimeS listed_at) {
+  const std::int64_t young_s = state.settings.batch_start_timeout_s;
+  const bool has_young_job = std::ranges::any_of(
+      node.jobs, [&](JobId job) { return std::min(state.now, listed_at) - state.job(job)->start_time < young_s; });
+  return has_young_job ? steady_now() + young_s + 1 : TimeS{};
 }
 
 /// The state has dropped the node's jobs without waiting for it, although its daemon may respond. A silent node is
@@ -105,7 +113,8 @@ void NodeMonitor::start() {
   state->nodes.for_each([&](std::uint64_t, const auto& node) {
     if (!is_monitored(*node)) return true;
     const auto silent = silent_since_.find(node->id);
-    Watch& watch = watched_[node->id] = {.last_heard = now, .asked = now, .look_again = {}};
+    Watch& watch = watched_[node->id] = {.last_heard = now, .asked = now};
+    watch.look_again = second_look(*state, *node, state->now);
     if (silent != silent_since_.end() && node->has(model::node_flag::no_respond)) {
       watch.silent = true;
       watch.last_heard = std::min(now, std::max(silent->second, now - context_.config->slurmd_timeout + kLastChanceS));
@@ -121,8 +130,13 @@ void NodeMonitor::look() {
   const auto last = std::exchange(last_state_, state);
   PersistentMap<Node>::diff(last->nodes, state->nodes, [&](std::uint64_t, const auto& before, const auto& node) {
     if (!before || !node) return;
-    if (const auto watch = watched_.find(node->id); watch != watched_.end() && needs_registration(*before, *node))
-      watch->second.is_resumed = true;
+    if (const auto watch = watched_.find(node->id); watch != watched_.end()) {
+      if (needs_registration(*before, *node)) watch->second.is_resumed = true;
+      // A daemon that restarts may have lost a launch, and may register with another controller.
+      if (before->daemon_start_time != node->daemon_start_time)
+        watch->second.look_again =
+            std::max(watch->second.look_again, second_look(*state, *node, node->daemon_start_time));
+    }
     if (!has_abandoned_jobs(*before, *node)) return;
     std::vector<std::shared_ptr<const model::Job>> runs;
     for (const auto* jobs : {&before->jobs, &before->completing_jobs})
@@ -188,11 +202,7 @@ void NodeMonitor::heard_from(const std::string& name, TimeS listed_at) {
   if (const Node* node = state->node(name)) {
     Watch& watch = watched_[node->id];
     watch.last_heard = watch.asked = steady_now();
-    const std::int64_t young_s = context_.config->batch_start_timeout;
-    const bool young = std::any_of(node->jobs.begin(), node->jobs.end(), [&](JobId job) {
-      return std::min(state->now, listed_at) - state->job(job)->start_time < young_s;
-    });
-    watch.look_again = young ? steady_now() + young_s + 1 : TimeS{};
+    watch.look_again = second_look(*state, *node, listed_at);
     watch.silent = watch.is_resumed = false;
   }
 }
