@@ -72,8 +72,9 @@ Hour::Hour(TimeS start, TimeS end, std::span<const Event> events, std::span<cons
     TimeS in_force = std::max(each.start, each.forced);
     if (overlap(in_force, each.end, start, end) < 1) continue;
     // An occurrence that is longer than its period takes effect when the previous one ends.
-    for (const Reservation& other : reservations)
-      if (other.end < each.end && other.end > in_force && other.name == each.name) in_force = other.end;
+    if (each.flags & model::resv_flag::recurring)
+      for (const Reservation& other : reservations)
+        if (other.end < each.end && other.end > in_force && other.name == each.name) in_force = other.end;
     const std::int64_t seconds = overlap(in_force, each.end, start, end);
     if (seconds < 1) continue;
     Reserved& reserved = reservations_.emplace_back();

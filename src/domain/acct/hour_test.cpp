@@ -2,6 +2,7 @@
 #include "acct/hour.hpp"
 
 #include "gtest/gtest.h"
+#include "model/reservation.hpp"
 
 namespace flurm::acct {
 namespace {
@@ -111,6 +112,7 @@ TEST(Hour, overlapping_occurrences_of_a_reservation_count_once) {
   Reservation first;
   first.name = "r";
   first.id = 3;
+  first.flags = model::resv_flag::hourly;
   first.tres = "1=4";
   first.assocs = "5";
   first.start = TimeS{1000};
