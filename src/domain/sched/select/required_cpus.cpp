@@ -12,10 +12,12 @@ namespace {
 std::uint64_t required_cpus(const Demand& d, const std::vector<model::GresShare>& devices) {
   if (d.overcommit) return 0;
   std::uint64_t of_devices = 0;
-  for (const model::GresRequest& request : d.gres)
+  for (const model::GresRequest& request : d.gres) {
+    if (request.per_socket != 0) continue;  // these devices follow from the cores, so more cores could need more
     for (const model::GresShare& share : devices)
       if (share.name == request.name && (request.type.empty() || share.type == request.type))
         of_devices += share.used_up() * request.cpus_each;
+  }
   return std::max<std::uint64_t>(of_devices, d.partial_nodes ? 0 : d.cpus_per_node);
 }
 
