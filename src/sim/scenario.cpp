@@ -107,7 +107,18 @@ class Scenario {
     restart_ended();
   }
 
-  bool has_quorum() const { return world_.now() > std::min(calm_from_, leaderless_at_ + 2 * kSecond); }
+  bool has_quorum() const {
+    return world_.now() > std::min(calm_from_, leaderless_at_ + 2 * kSecond) && !leader_is_frozen_without_quorum();
+  }
+
+  /// It still counts as the leader, because too few controllers run to elect another.
+  bool leader_is_frozen_without_quorum() const {
+    const Controller* leader = judge_.leader();
+    if (!leader || !leader->machine().frozen) return false;
+    const auto voters = std::ranges::count(leader->core().replicated_log().members(), true, &replog::Member::votes);
+    const auto runs = [](const auto& each) { return each->running() && !each->machine().frozen; };
+    return std::ranges::count_if(controllers_, runs) <= voters / 2;
+  }
 
   bool survive_partial_failure() {
     const Controller* leader = judge_.leader();
