@@ -8,6 +8,8 @@ flurm_test(NAME shape KIND shape COMMAND ${python} ${tools}/tidy.py ${CMAKE_SOUR
 flurm_test(NAME shape_selftest KIND shape COMMAND ${python} ${tools}/tidy.py --self-test)
 flurm_test(NAME layering KIND shape COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_layering.py)
 flurm_test(NAME links KIND shape COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_links.py)
+flurm_test(NAME changelog_verdicts KIND shape
+  COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_changelog_verdicts.py)
 flurm_test(NAME log_events KIND shape COMMAND ${python} ${tools}/log_events.py)
 set(lint ${python} ${tools}/lint.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/lint)
 flurm_test(NAME new_files KIND shape COMMAND ${lint} --changed)

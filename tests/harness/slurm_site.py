@@ -37,6 +37,8 @@ RELEASE = os.environ.get("FLURM_SLURM", "22.05")
 BUILT = built_programs()
 DEBIAN = {"24.11": "trixie", "26.05": "sid"}
 PACKAGES = "slurm-client slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin slurm-wlm-jwt-plugin procps".split()
+MORE_PACKAGES = {"26.05": ["slurmrestd", "sackd", "libslurm-dev", "libpam-slurm-adopt",
+                           "slurm-wlm-elasticsearch-plugin", "slurm-wlm-influxdb-plugin", "slurm-wlm-kafka-plugin"]}
 DEVICES = ("/dev/null", "/dev/zero", "/dev/full", "/dev/random")
 
 # Holds the namespace. When its input ends, however the test has ended, it kills all that was started in there.
@@ -101,7 +103,8 @@ def release_folder(release):
     if release == "22.05":
         return ""
     done = subprocess.run([debian13.TOOLS + "debian-folder", DEBIAN[release],
-                           os.path.expanduser("~/.cache/flurm/site-" + release), *PACKAGES],
+                           os.path.expanduser("~/.cache/flurm/site-" + release), *PACKAGES,
+                           *MORE_PACKAGES.get(release, ())],
                           stdout=subprocess.PIPE, text=True)
     if done.returncode:
         raise unittest.SkipTest(f"no daemons of release {release} here; the reason is above")
@@ -163,6 +166,11 @@ class SlurmSite(Cluster):
             path.chmod(0o600)
             shutil.chown(path, "slurm", "slurm")
 
+    def accounting_lines(self):
+        return (f"AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageHost={self.dbd_host}\n"
+                f"AccountingStoragePort={self.dbd_port}\nAccountingStoragePass={self.dir}/munge/socket\n"
+                "JobAcctGatherType=jobacct_gather/linux\n" + ("AccountingStorageTRES=gres/gpu\n" if self.gpus else ""))
+
     def configure(self):
         lines = SLURM_CONF + f"NodeName=DEFAULT {self.hardware()} RealMemory=16000"
         lines += f" Gres=gpu:{self.gpus}\nGresTypes=gpu\n" if self.gpus else "\n"
@@ -172,11 +180,7 @@ class SlurmSite(Cluster):
         if self.licenses:
             lines += f"Licenses={self.licenses}\n"
         if self.database:
-            lines += (f"AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageHost={self.dbd_host}\n"
-                      f"AccountingStoragePort={self.dbd_port}\nAccountingStoragePass={self.dir}/munge/socket\n"
-                      "JobAcctGatherType=jobacct_gather/linux\n")
-            if self.gpus:
-                lines += "AccountingStorageTRES=gres/gpu\n"
+            lines += self.accounting_lines()
             self.write("slurmdbd.conf", secret=True, text=SLURMDBD_CONF.format(
                 dir=self.dir, port=self.dbd_port, database_host=self.database_host, database_port=self.database.port))
         if "default=yes" not in self.extra.lower():
@@ -300,11 +304,14 @@ class SlurmSite(Cluster):
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.log(name)[-3000:]}") from None
 
-    def start_sqlite_dbd(self):
-        """Starts flurmdbd, for a site that has no database server."""
+    def write_sqlite_dbd_conf(self):
         common = SLURMDBD_CONF.partition("StorageType")[0].format(dir=self.dir, port=self.dbd_port)
         storage = "StorageType=accounting_storage/sqlite\nStorageLoc={dir}/flurm/accounting.db\n"
         self.write("slurmdbd.conf", common + storage, secret=True)
+
+    def start_sqlite_dbd(self):
+        """Starts flurmdbd, for a site that has no database server."""
+        self.write_sqlite_dbd_conf()
         self.start("slurmdbd", program="flurmdbd")
 
     def stop(self, name, how=signal.SIGTERM):
@@ -350,12 +357,12 @@ class SlurmSite(Cluster):
         return json.loads(self.migrate("status", "--json"))
 
 
-def site_or_stop():
+def site_or_stop(release=RELEASE):
     """Ends the test as not run where there can be no site."""
     debian13.mounts_or_stop()
     try:
         need_slurms_nodes()
-        release_folder(RELEASE)
+        release_folder(release)
     except unittest.SkipTest as reason:
         print(f"Not run: {reason}.", file=sys.stderr)
         sys.exit(debian13.SKIPPED)
