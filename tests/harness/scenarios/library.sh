@@ -75,6 +75,27 @@ batch() {
   submit last "$@" && await_end "$last" && cat "slurm-$last.out"
 }
 
+# allocate NAME SALLOC_OPTION…: like submit, for an allocation that starts within three seconds; else prints why not.
+allocate() {
+  local said
+  if said=$(salloc --no-shell --immediate=3 "${@:2}" 2>&1) && [[ $said =~ Granted\ job\ allocation\ ([0-9]+) ]]; then
+    name_job "$1" "${BASH_REMATCH[1]}"
+  else
+    grep error <<<"$said" | tail -n1 | sed 's/.*: //; s/Requested nodes are busy/waits/; s/Connection timed out/waits/'
+    return 1
+  fi
+}
+
+# layout ID: the CPUs, memory and GRES on each node, in one line.
+layout() { scontrol -d show job "$1" | sed -n 's/ GRES=\((null)\)\?$//; s/^ *Nodes=//p' | paste -sd';'; }
+
+# release ID…: cancels the jobs, and waits for their end.
+release() { scancel "$@" && await_end "$(IFS=, && echo "$*")"; }
+
+# granted SALLOC_OPTION…: prints the options and the layout that they get. nodes_granted prints only the nodes.
+granted() { printf '%s: ' "$*" && allocate last "$@" && layout "$last" && release "$last"; }
+nodes_granted() { printf '%s: ' "$*" && allocate last "$@" && squeue -hj "$last" -o %N && release "$last"; }
+
 # Daemons are named slurmctld, slurmdbd, n1, n2, …, whichever program runs.
 pid_of() {
   local file pid
