@@ -96,6 +96,18 @@ release() { scancel "$@" && await_end "$(IFS=, && echo "$*")"; }
 granted() { printf '%s: ' "$*" && allocate last "$@" && layout "$last" && release "$last"; }
 nodes_granted() { printf '%s: ' "$*" && allocate last "$@" && squeue -hj "$last" -o %N && release "$last"; }
 
+# reserve NAME KEY=VALUE…: for alice, from now, for an hour, unless the keys say otherwise. Prints only an error.
+reserve() {
+  local defaults=(start=now duration=60)
+  [[ $* =~ (users|groups|accounts|qos|allowedpartitions)= ]] || defaults+=(users=alice)
+  scontrol create reservation "reservationname=$1" "${defaults[@]}" "${@:2}" 2>&1 | grep -v '^Reservation created'
+  return "${PIPESTATUS[0]}"
+}
+
+# await_plan ID: until the job has an expected start. starts_in ID: the minutes until then, rounded to fives.
+await_plan() { await prints T squeue -hj "$1" -o %S; }
+starts_in() { echo $((($(SLURM_TIME_FORMAT=%s squeue -hj "$1" -o %S) - EPOCHSECONDS + 150) / 300 * 5)); }
+
 # Daemons are named slurmctld, slurmdbd, n1, n2, …, whichever program runs.
 pid_of() {
   local file pid
