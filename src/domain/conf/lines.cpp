@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "conf/other_conf.hpp"
+#include "conf/test_filters.hpp"
 #include "fmt/core.h"
 
 namespace flurm::conf {
@@ -215,7 +216,9 @@ Lines read_lines(std::string_view text, const std::string& file, const IncludeTe
                  std::vector<Diagnostic>& out) {
   LineReader reader(include, out);
   reader.read(text, file, 0);
-  return reader.take();
+  Lines read = reader.take();
+  if (filter_for_test) filter_for_test(file, read.lines);
+  return read;
 }
 
 std::string lower(std::string_view text) {
