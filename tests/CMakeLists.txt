@@ -104,3 +104,23 @@ if(FLURM_SANITIZE)
   flurm_test(NAME sanitizer_reports KIND harness
     COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_sanitizer_reports.py ${FLURM_SANITIZE} ${CMAKE_BINARY_DIR})
 endif()
+
+# The programs that read configuration files, able to ignore one setting (mutation/drop_settings.py).
+add_library(dropped_setting OBJECT harness/programs/dropped_setting.cpp)
+target_link_libraries(dropped_setting PRIVATE flurm_conf)
+target_compile_options(dropped_setting PRIVATE ${FLURM_LESS_OPTIMIZED})
+add_custom_target(dropping_programs ALL)
+foreach(program flurm flurmctld flurmnd flurmdbd)
+  add_executable(dropping_${program} ${CMAKE_SOURCE_DIR}/src/programs/${program}.cpp)
+  get_target_property(libraries ${program} LINK_LIBRARIES)
+  target_link_libraries(dropping_${program} PRIVATE dropped_setting ${libraries})
+  target_compile_options(dropping_${program} PRIVATE ${FLURM_LESS_OPTIMIZED})
+  set_target_properties(dropping_${program} PROPERTIES OUTPUT_NAME ${program}
+    RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/dropping)
+  add_dependencies(dropping_programs dropping_${program})
+endforeach()
+foreach(test conf_test translate_test)
+  target_link_libraries(${test} PRIVATE dropped_setting)
+endforeach()
+flurm_test(NAME dropped_settings KIND mutation COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/mutation/drop_settings.py
+  --sample 20)

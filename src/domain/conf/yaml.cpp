@@ -9,6 +9,7 @@
 
 #include "base/utf8.hpp"
 #include "base/words.hpp"
+#include "conf/test_filters.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -192,7 +193,9 @@ std::optional<bool> yaml_bool(std::string_view word) {
 
 Result<Yaml> parse_yaml(std::string_view text) {
   if (text.size() > kYamlBytesMax) return fail(Errc::einval, "the file is larger than {} bytes", kYamlBytesMax);
-  return YamlParser(as_utf8(text)).first_document();  // libyaml rejects Latin-1 even in comments
+  Result<Yaml> document = YamlParser(as_utf8(text)).first_document();  // libyaml rejects Latin-1 even in comments
+  if (document && filter_yaml_for_test) filter_yaml_for_test(*document);
+  return document;
 }
 
 }  // namespace flurm::conf

@@ -78,6 +78,11 @@ class Tables(unittest.TestCase):
         files = [*ROOT.glob("tests/**/test_*.py"), *ROOT.glob("src/**/*_test.cpp")]
         for named in {row.detail for row in SETTINGS + REQUESTS + RESPONSES if row.state == "supported"}:
             file, case = named.split()
+            if file == "test_changelog.py":
+                path, _, name = case.partition(":")
+                scenarios = ROOT / f"tests/e2e/compat/changelog/{path}.scenarios"
+                self.assertTrue(f"@@ scenario {name}\n" in scenarios.read_text(), named)
+                continue
             text = "".join(path.read_text() for path in files if path.name == file)
             with self.subTest(named):
                 self.assertTrue(re.search(rf"(def|class) {case}\(|TEST\w*\(\w+,\s+{case}\)", text))
