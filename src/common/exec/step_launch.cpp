@@ -28,6 +28,7 @@ void fields(codec::Archive& ar, TaskLaunch& m) {
   ar("memory_nodes", m.memory_nodes);
   ar("memory_preferred", m.memory_preferred);
   ar("denied_devices", m.denied_devices);
+  ar("container", m.container, codec::since(9));
 }
 
 void fields(codec::Archive& ar, StepClient& m) {
@@ -249,6 +250,7 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("kill_on_bad_exit", m.kill_on_bad_exit, codec::since(8));
   ar("wait_for_children", m.wait_for_children, codec::since(8));
   ar("mpi_job_id", m.mpi_job_id, codec::since(8));
+  ar("container", codec::present_u8(m.container), codec::since(9));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

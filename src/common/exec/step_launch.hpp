@@ -14,6 +14,7 @@
 #include "exec/step_key.hpp"
 #include "exec/step_profile.hpp"
 #include "exec/step_protocol.hpp"
+#include "exec/task_container.hpp"
 #include "exec/user_path.hpp"
 
 namespace flurm::exec {
@@ -41,6 +42,7 @@ struct TaskLaunch {
       memory_nodes;               ///< NUMA nodes that memory comes from, as `cpus`; empty: the kernel's choice
   bool memory_preferred = false;  ///< others will do when these are full
   std::vector<DeviceNumber> denied_devices;  ///< see StepLaunch; empty: as the step
+  TaskContainer container;                   ///< if the step has one
 };
 
 /// A program that follows the step: srun or sattach.
@@ -228,6 +230,7 @@ struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there 
   std::optional<DeviceNumber> imex_channel;  ///< the only one that the tasks see
   WaitForChildren wait_for_children = WaitForChildren::no;
   std::uint32_t mpi_job_id = 0;  ///< for StepState
+  std::optional<StepContainer> container;
 };
 
 void fields(codec::Archive& ar, TaskStream& m);

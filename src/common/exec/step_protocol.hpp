@@ -16,7 +16,7 @@
 namespace flurm::exec {
 
 /// The present version, and the first release's.
-inline constexpr std::uint16_t kStepProtocol = 8, kStepProtocolOldest = 6;
+inline constexpr std::uint16_t kStepProtocol = 9, kStepProtocolOldest = 6;
 /// Between daemon and supervisor go scripts, environments, the states of thousands of tasks and what all ranks have put
 /// for a fence, which also goes to the PMIx server. All else is small.
 inline constexpr std::size_t kLinkFrameMax = 256u << 20, kStepFrameMax = 4u << 20;

@@ -336,6 +336,12 @@ class Child {
     if (!spec_.hooks) close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);  // whatever was not opened by us
     if (spec_.kept_fd >= 0) fcntl(spec_.kept_fd, F_SETFD, 0);
     if (!of_all_.rlimits) of_all_.rlimits = take_rlimits(env_, spec_.rlimit_mask);
+    if (spec_.container) {
+      if (const auto prepared = prepare_container(*user_, *of_all_.container, *spec_.container, env_); !prepared) {
+        complain(prepared.error().text);
+        _exit(1);
+      }
+    }
     variables_ = env_.pointers();
     apply_rlimits(*of_all_.rlimits, spec_.memory_mib, [](std::string text) { complain(std::move(text)); });
     if (spec_.virtual_bytes != 0) lower_rlimit(RLIMIT_AS, spec_.virtual_bytes);
@@ -388,7 +394,7 @@ std::span<const TaskSpec> siblings_of_first(std::span<const TaskSpec> tasks) {
   const auto is_plain = [](const TaskSpec& task) {
     return task.stdin_fd >= 0 && task.stdout_fd >= 0 && task.stderr_fd >= 0 && !task.terminal && !task.hooks &&
            task.admin_prolog.empty() && task.user_prolog.empty() && !task.for_debugger && !task.in_pid_namespace &&
-           !task.argv.empty();
+           !task.container && !task.argv.empty();
   };
   tasks = tasks.first(std::min(tasks.size(), 1 + kSiblingsMax));
   const auto end = std::ranges::find_if_not(tasks, is_plain);

@@ -15,6 +15,7 @@
 #include "exec/process_tracker.hpp"
 #include "exec/rlimits.hpp"
 #include "exec/signal_actions.hpp"
+#include "exec/task_container.hpp"
 #include "exec/user_path.hpp"
 
 namespace flurm::exec {
@@ -40,6 +41,7 @@ struct OfAllTasks {
   Signals signals = caught_or_ignored_signals();
   /// None: each task takes them out of its environment, as it must where hooks or prologs may change that or its limits.
   std::optional<std::vector<RlimitChange>> rlimits = std::nullopt;
+  const StepContainer* container = nullptr;  ///< for the tasks that have one
 };
 
 struct TaskSpec {
@@ -72,6 +74,7 @@ struct TaskSpec {
   /// It is forked into another PID namespace, where the caller's process IDs mean nothing. Needs a gate.
   bool in_pid_namespace = false;
   TaskHooks* hooks = nullptr;
+  const TaskContainer* container = nullptr;  ///< argv is then the runtime's
   std::size_t local_id = 0;  ///< for the hooks, and in its reports
   /// A pipe: the task goes on when nobody has its end for writing any more. -1: at once.
   int gate_read = -1, gate_write = -1;

@@ -13,11 +13,24 @@ Result<void> create_env_file(std::string_view value, OciConf& out) {
   return fail(Errc::einval, "'{}' is not allowed; allowed: null, newline, disabled", value);
 }
 
+/// Release 0.3.0 accepted any value.
+Result<void> oci_flag(std::string_view value, bool& out) {
+  out = parse_bool(value).value_or(false);
+  return {};
+}
+
 std::span<const Key<OciConf>> oci_keys() {
   using C = OciConf;
   static const Key<C> kKeys[] = {
       {.name = "ContainerPath", .field = &C::container_path},
       {.name = "CreateEnvFile", .custom = create_env_file},
+      {.name = "DisableCleanup", .custom = [](std::string_view value, C& out) { return oci_flag(value, out.disable_cleanup); }},
+      {.name = "DisableHooks", .field = &C::disable_hooks},
+      {.name = "EnvExclude", .field = &C::env_exclude},
+      {.name = "IgnoreFileConfigJson",
+       .custom = [](std::string_view value, C& out) { return oci_flag(value, out.ignore_config_json); }},
+      {.name = "MountSpoolDir", .field = &C::mount_spool_dir},
+      {.name = "RunTimeEnvExclude", .field = &C::runtime_env_exclude},
       {.name = "RunTimeCreate", .field = &C::create},
       {.name = "RunTimeDelete", .field = &C::remove},
       {.name = "RunTimeKill", .field = &C::kill},

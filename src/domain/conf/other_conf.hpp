@@ -95,6 +95,10 @@ struct OciConf {
   std::string container_path;  ///< pattern of the directory of a step's container; empty: below the daemon's spool
   bool create_env_file = false;
   char env_file_separator = '\0';
+  bool disable_cleanup = false, ignore_config_json = false;
+  std::string disable_hooks;                     ///< with commas between them
+  std::string env_exclude, runtime_env_exclude;  ///< extended regular expressions
+  std::string mount_spool_dir;                   ///< a pattern; empty: not mounted
   bool operator==(const OciConf&) const = default;
 };
 Result<OciConf> parse_oci_conf(std::string_view text, const std::string& file, const IncludeText& include,
@@ -109,7 +113,11 @@ struct InfluxConf {
   std::uint16_t port = 80;
   bool tls = false;
   std::string database, retention_policy, user, password;
-  std::uint32_t profile = kProfileAll;  ///< of jobs that do not say
+  std::uint32_t profile = kProfileNone;  ///< of jobs that do not say
+  std::uint32_t frequency_s = 30;        ///< between requests; 0: for each sample
+  std::uint32_t timeout_s = 10;          ///< 0: the longest allowed
+  bool grouped_fields = false;
+  bool tags_cluster = false, tags_sluid = false, tags_uid = false, tags_user = false;
   bool operator==(const InfluxConf&) const = default;
 };
 Result<InfluxConf> parse_influx_conf(std::string_view text, const std::string& file, const IncludeText& include,

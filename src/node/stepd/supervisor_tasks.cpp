@@ -137,6 +137,7 @@ Result<void> Supervisor::start_tasks() {
     if (is_extern()) spec.dies_with = getpid();  // without a cgroup, flurmnd could not find it after our crash
     spec.makes_tmpdir = i == 0;
     spec.local_id = i;
+    if (launch_.container) spec.container = &plan.container;
     spec.mount_namespace = space_.get();
     spec.user_namespace = namespaces_.user.get();
     spec.in_pid_namespace = static_cast<bool>(namespaces_.pid);
@@ -169,7 +170,8 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
   const bool needs_env_again = plugins_ || !launch_.user_epilog.empty() || !launch_.admin_epilog.empty();
   exec::OfAllTasks of_all{.env = exec::Environment(needs_env_again ? launch_.env : std::exchange(launch_.env, {})),
                           .arguments = std::move(launch_.arguments),
-                          .signals = signals};
+                          .signals = signals,
+                          .container = launch_.container ? &*launch_.container : nullptr};
   if (!has_plugins && launch_.admin_prolog.empty() && launch_.user_prolog.empty())
     of_all.rlimits = exec::take_rlimits(of_all.env, launch_.rlimit_mask);
   for (exec::TaskSpec& spec : specs) {

@@ -150,7 +150,7 @@ class Elsewhere(AtOnce):
         job = self.c.submit("--container=" + self.c.bundle, "-o", "there", script="echo begun; sleep 300", user=USER)
         self.c.wait_text("there", "begun")
         place = f"{self.c.places}/{USER}-{job}.4294967291"
-        with open(place + "/config.json") as file:
+        with open(place + "/task-0/config.json") as file:
             self.assertEqual(json.load(file)["process"]["args"], ["/tmp/slurm/startup"])
         self.assertEqual(os.stat(place).st_uid, 65534)
         self.c.run("scancel", job)

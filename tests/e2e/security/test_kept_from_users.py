@@ -67,7 +67,7 @@ class KeptFromUsers(unittest.TestCase):
     def test_a_user_does_not_choose_what_ends_a_container(self):
         work = self.c.work
         Path(work, "config.json").write_text('{"root": {"path": "files"}}')
-        replace = f'for f in end "$PWD.end"; do rm -f $f; echo touch {work}/own > $f; done; true'
+        replace = f'for f in end ../end "${{PWD%/*}}.end"; do rm -f $f; echo touch {work}/own > $f; done; true'
         self.c.run("srun", "--container", work, "sh", "-c", replace, user=USER)
         wait_for(lambda: not glob.glob(self.c.dir + "/**/oci-job*", recursive=True), 30, "the container's end")
         self.assertEqual({"own", "deleted"} & set(os.listdir(work)), {"deleted"})

@@ -8,11 +8,10 @@
 
 namespace flurm::noded {
 
-/// Rewrites the plan of a step with one task so that the task starts the container: its bundle's config.json, with the
-/// step's command and environment, goes into a directory of the step's own below the spool, which becomes the working
-/// directory. A helper of the job reads the bundle, and writes to ContainerPath.
-/// Errors: bad_task_count (more than one task on the node), io, einval (no usable config.json), those of the helper.
-/// Source: slurm 22.05 slurmstepd/container.c setup_container().
+/// Rewrites the plan of a step so that each task starts a container, and creates the directory in which the tasks write
+/// their bundles (exec/task_container.hpp). A helper of the job reads the user's bundle, and writes to ContainerPath.
+/// Errors: io, einval (no usable config.json, or an unusable oci.conf), those of the helper.
+/// Source: slurm 26.05 slurmstepd/container.c setup_container().
 io::Task<Result<exec::StepLaunch>> put_in_container(NodeContext& node, exec::StepLaunch plan, exec::UserPath bundle,
                                                     conf::OciConf conf);
 

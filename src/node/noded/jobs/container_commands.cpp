@@ -1,6 +1,9 @@
 // noded/jobs/container_commands.cpp — see container_commands.hpp.
 #include "noded/jobs/container_commands.hpp"
 
+#include <algorithm>
+#include <cctype>
+
 #include "fmt/format.h"
 
 namespace flurm::noded {
@@ -17,7 +20,21 @@ std::string in_quotes(std::string_view word) {
   return out + "'";
 }
 
+/// For a user's path. It stays bare if it can, because the pattern may have quotes of its own.
+std::string as_shell_word(std::string_view word) {
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) || std::string_view("/._-+,:@").contains(c); };
+  return !word.empty() && std::ranges::all_of(word, is_plain) ? std::string(word) : in_quotes(word);
+}
+
+bool names_the_process(std::string_view pattern) {
+  for (std::size_t at = pattern.find('%'); at != pattern.npos; at = pattern.find('%', at + 2))
+    if (pattern.substr(at).starts_with("%p")) return true;
+  return false;
+}
+
 }  // namespace
+
+std::string ContainerNames::task_directory() const { return fmt::format("{}/task-{}", directory, task); }
 
 Result<std::string> ContainerNames::fill(const std::string& pattern) const {
   std::string out;
@@ -38,25 +55,34 @@ Result<std::string> ContainerNames::fill(const std::string& pattern) const {
         }
         break;
       case 'b':
-        out += directory;
+        out += bundle.empty() ? task_directory() : as_shell_word(bundle);
         break;
       case 'e':
-        out += directory + "/environment";
+        out += task_directory() + "/environment";
         break;
       case 'j':
         out += std::to_string(plan.key.job_id);
+        break;
+      case 'm':
+        out += directory;
+        break;
+      case 'p':
+        out += "$$";  // the shell is the task
+        break;
+      case 'Z':
+        out += as_shell_word(plan.work_dir.text());
         break;
       case 'n':
         out += plan.node_name;
         break;
       case 'r':
-        out += in_quotes(root);  // the user's word
+        out += as_shell_word(root);
         break;
       case 's':
         out += std::to_string(plan.key.step_id);
         break;
       case 't':
-        out += '0';
+        out += std::to_string(task);
         break;
       case 'u':
         out += plan.user.name;
@@ -86,9 +112,13 @@ Result<std::string> container_run_command(const conf::OciConf& conf, const Conta
 }
 
 Result<std::string> container_cleanup_command(const conf::OciConf& conf, const ContainerNames& names) {
-  FLURM_TRY(const std::string query, names.fill(conf.query.empty() ? "true" : conf.query));
-  FLURM_TRY(const std::string kill, names.fill(conf.kill.empty() ? "true" : conf.kill));
-  FLURM_TRY(const std::string remove, names.fill(conf.remove.empty() ? "true" : conf.remove));
+  // The task has been killed by then, and its process ID may be another's.
+  const auto filled = [&](const std::string& pattern) {
+    return names.fill(pattern.empty() || names_the_process(pattern) ? "true" : pattern);
+  };
+  FLURM_TRY(const std::string query, filled(conf.query));
+  FLURM_TRY(const std::string kill, filled(conf.kill));
+  FLURM_TRY(const std::string remove, filled(conf.remove));
   return fmt::format("{} >/dev/null 2>&1 || exit 0\n{} >/dev/null 2>&1\n{} >/dev/null 2>&1\nexit 0\n", query, kill,
                      remove);
 }

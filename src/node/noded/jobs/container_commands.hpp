@@ -1,4 +1,4 @@
-// noded/jobs/container_commands.hpp — the commands of oci.conf for one step.
+// noded/jobs/container_commands.hpp — the commands of oci.conf for one task.
 #pragma once
 #include <string>
 #include <vector>
@@ -11,8 +11,13 @@ namespace flurm::noded {
 /// What the patterns of oci.conf stand for.
 struct ContainerNames {
   const exec::StepLaunch& plan;
-  std::string directory, root;
+  std::string directory;  ///< of the step
+  std::string bundle;     ///< the user's, if the runtime gets no copy of it; else empty
+  std::string root;
+  std::size_t task = 0;  ///< local ID
   std::vector<std::string> command;
+
+  std::string task_directory() const;
 
   /// Errors, also of the next two: einval (an unknown pattern).
   Result<std::string> fill(const std::string& pattern) const;

@@ -9,12 +9,16 @@ namespace {
 using nlohmann::json;
 
 constexpr int kNestingMax = 64;
-constexpr std::string_view kScriptInside = "/tmp/slurm/startup";  // SLURM_CONTAINER_BATCH_SCRIPT
 
 json bind_mount(std::string_view source, std::string_view destination, bool read_only) {
   json options = json::array({"bind"});
   if (read_only) options.push_back("ro");
   return {{"destination", destination}, {"type", "none"}, {"source", source}, {"options", options}};
+}
+
+/// Of an object that is not empty, with the closing brace. Indentation could make a nested text sixty times as long.
+std::string members_of(const json& object) {
+  return object.dump(-1, ' ', false, json::error_handler_t::replace).substr(1);
 }
 
 /// No more brackets within brackets than `most`: a parser takes memory for each.
@@ -42,33 +46,32 @@ bool is_nested_within(std::string_view text, int most) {
 }  // namespace
 
 Result<ContainerConfig> container_config(std::string_view text, const std::string& bundle,
-                                         std::vector<std::string> command, const std::vector<std::string>& environment,
-                                         bool is_script) {
+                                         const ContainerChanges& changes) {
   if (!is_nested_within(text, kNestingMax))
     return fail(Errc::einval, "{}/config.json: nested more than {} levels deep", bundle, kNestingMax);
   json config = json::parse(text, nullptr, false);
   if (!config.is_object()) return fail(Errc::einval, "{}/config.json is not a valid JSON object", bundle);
-  std::string root;
+  ContainerConfig out;
   try {  // members of the wrong kind
-    root = config.at("root").at("path").get<std::string>();
-    if (!root.starts_with('/')) root = bundle + "/" + root;
-    config["root"]["path"] = root;
-    json& process = config["process"];
-    process["terminal"] = false;  // its streams are ours
+    out.root = config.at("root").at("path").get<std::string>();
+    if (!out.root.starts_with('/')) out.root = bundle + "/" + out.root;
+    config["root"]["path"] = out.root;
     if (!config.contains("mounts")) config["mounts"] = json::array();
-    if (is_script) {
-      config["mounts"].push_back(bind_mount(command.front(), kScriptInside, true));
-      command.front() = kScriptInside;
-    }
-    process["args"] = command;
-    if (!process.contains("env")) process["env"] = json::array();
-    for (const std::string& entry : environment) process["env"].push_back(entry);
+    for (const ContainerMount& each : changes.mounts)
+      config["mounts"].push_back(bind_mount(each.source, each.destination, each.read_only));
+    if (const auto hooks = config.find("hooks"); hooks != config.end() && !hooks->is_null())
+      for (const std::string_view kind : changes.disabled_hooks) hooks->erase(std::string(kind));
+    json process = std::move(config["process"]);
+    config.erase("process");
+    process["terminal"] = changes.terminal;
+    if (!process["env"].is_null()) out.env = process["env"].get<std::vector<std::string>>();
+    process.erase("env");
+    process.erase("args");
+    out.tail = members_of(process) + "," + members_of(config);
   } catch (const json::exception& error) {
     return fail(Errc::einval, "{}/config.json: {}", bundle, error.what());
   }
-  // Indentation could make a deeply nested text sixty times as long.
-  return ContainerConfig{config.dump(-1, ' ', false, json::error_handler_t::replace), std::move(root),
-                         std::move(command)};
+  return out;
 }
 
 }  // namespace flurm::noded

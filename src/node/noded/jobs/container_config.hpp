@@ -8,16 +8,25 @@
 
 namespace flurm::noded {
 
-struct ContainerConfig {
-  std::string text;                  ///< for the runtime
-  std::string root;                  ///< the folder of the container's files
-  std::vector<std::string> command;  ///< as it is called inside
+struct ContainerMount {
+  std::string source, destination;
+  bool read_only = false;
 };
 
-/// `text`: any bytes. `is_script`: the command's first word is a batch script, which is mounted into the container.
-/// Errors: einval.
+struct ContainerChanges {
+  bool terminal = false;
+  std::vector<ContainerMount> mounts;
+  std::vector<std::string_view> disabled_hooks;
+};
+
+struct ContainerConfig {
+  std::string tail;              ///< see exec::StepContainer
+  std::string root;              ///< the directory of the container's files
+  std::vector<std::string> env;  ///< of the bundle
+};
+
+/// `text`: any bytes. Errors: einval.
 Result<ContainerConfig> container_config(std::string_view text, const std::string& bundle,
-                                         std::vector<std::string> command, const std::vector<std::string>& environment,
-                                         bool is_script);
+                                         const ContainerChanges& changes);
 
 }  // namespace flurm::noded

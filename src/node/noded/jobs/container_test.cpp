@@ -32,6 +32,7 @@ class Container : public test::NodeWorld {
     NodeWorld::TearDown();
   }
   void bundle(const std::string& text) { std::ofstream(folder_ + "/bundle/config.json") << text; }
+  nlohmann::json config() const { return nlohmann::json::parse(R"({"process":{)" + plan_.container->config_tail); }
   Result<void> put() {
     Result<exec::StepLaunch> done;
     run(put_into(&done));
@@ -50,45 +51,42 @@ class Container : public test::NodeWorld {
 };
 
 TEST_F(Container, RunsWhatTheUserWantsWithTheStepsEnvironment) {
+  plan_.tasks.push_back(plan_.tasks[0]);
   const auto done = put();
   ASSERT_TRUE(done) << done.error().text;
-  const std::string directory = folder_ + "/oci-job00007-00000";
-  EXPECT_EQ(plan_.work_dir, directory);
-  EXPECT_EQ(plan_.tasks[0].argv, (std::vector<std::string>{"/bin/sh", "-c",
-                                                           "run n1.u.7.0.0 -b " + directory + " -r '" + folder_ +
-                                                               "/bundle/files' -- 'echo' 'it'\"'\"'s' 100%"}));
-  std::ifstream file(directory + "/config.json");
-  const auto config = nlohmann::json::parse(file);
-  EXPECT_EQ(config["process"]["args"], (nlohmann::json{"echo", "it's"}));
-  EXPECT_EQ(config["process"]["env"], (nlohmann::json{"A=1", "B=2"}));
-  EXPECT_EQ(config["process"]["terminal"], false);
-  EXPECT_EQ(config["root"]["path"], folder_ + "/bundle/files");
+  const std::string directory = folder_ + "/oci-job7-0/task-1";
+  EXPECT_EQ(plan_.tasks[1].container.directory.text(), directory);
+  EXPECT_EQ(plan_.tasks[1].argv, (std::vector<std::string>{"/bin/sh", "-c",
+                                                           "run n1.u.7.0.1 -b " + directory + " -r " + folder_ +
+                                                               "/bundle/files -- 'echo' 'it'\"'\"'s' 100%"}));
+  EXPECT_EQ(plan_.tasks[1].container.command, (std::vector<std::string>{"echo", "it's"}));
+  EXPECT_EQ(plan_.env, (std::vector<std::string>{"B=2", "A=1"}));
+  EXPECT_EQ(config()["process"], (nlohmann::json{{"terminal", false}}));
+  EXPECT_EQ(config()["root"]["path"], folder_ + "/bundle/files");
 }
 
 TEST_F(Container, ABatchScriptIsShownInside) {
   plan_.key.step_id = kBatchStep;
   plan_.tasks[0].argv = {"/spool/slurm_script", "x"};
   ASSERT_TRUE(put());
-  std::ifstream file(folder_ + "/oci-job00007-batch/config.json");
-  const auto config = nlohmann::json::parse(file);
-  EXPECT_EQ(config["process"]["args"], (nlohmann::json{"/tmp/slurm/startup", "x"}));
-  EXPECT_EQ(config["mounts"][0]["source"], "/spool/slurm_script");
+  EXPECT_EQ(plan_.tasks[0].container.command, (std::vector<std::string>{"/tmp/slurm/startup", "x"}));
+  EXPECT_EQ(config()["mounts"][0]["source"], "/spool/slurm_script");
 }
 
 TEST_F(Container, LiesWhereContainerPathSays) {
   conf_.container_path = folder_ + "/%u-%j.%s/";
   const std::string elsewhere = folder_ + "/u-7.0";
   ASSERT_TRUE(put());
-  EXPECT_EQ(plan_.work_dir, elsewhere);
-  EXPECT_TRUE(std::filesystem::exists(elsewhere + "/config.json"));
-  EXPECT_EQ(std::filesystem::read_symlink(folder_ + "/oci-job00007-00000"), elsewhere);
+  EXPECT_EQ(plan_.tasks[0].container.directory.text(), elsewhere + "/task-0");
+  EXPECT_TRUE(std::filesystem::exists(elsewhere));
+  EXPECT_EQ(std::filesystem::read_symlink(folder_ + "/oci-job7-0"), elsewhere);
   plan_.tasks[0].argv = {"echo"};
   EXPECT_TRUE(put()) << "after a run that left its own";
-  std::filesystem::remove(folder_ + "/oci-job00007-00000");
+  std::filesystem::remove(folder_ + "/oci-job7-0");
   EXPECT_FALSE(put()) << "it is somebody else's";
   plan_.key.restart_count = 2;
   ASSERT_TRUE(put());
-  EXPECT_EQ(plan_.work_dir, elsewhere + "-run2");
+  EXPECT_EQ(plan_.tasks[0].container.directory.text(), elsewhere + "-run2/task-0");
 }
 
 TEST_F(Container, DoesNotReadWithoutEnd) {
@@ -113,8 +111,8 @@ TEST_F(Container, RefusesWhatCannotBeRun) {
   bundle(R"({"root": {"path": "x"}})");
   conf_.run = "run %z";
   EXPECT_FALSE(put());
-  conf_.run = "run";
-  plan_.tasks.emplace_back();
+  conf_.run = "run %@";
+  plan_.arguments = {std::string(1 << 17, 'x')};
   EXPECT_FALSE(put());
 }
 
