@@ -59,11 +59,39 @@ Result<void> set_name(std::string& name, const std::string& text) {
   return {};
 }
 
+void take_seconds(std::uint32_t& seconds, const Pair& pair, const Report& report) {
+  constexpr std::uint32_t kSecondsMax = 86'400;
+  if (const auto number = parse_number(pair.value, 0, kSecondsMax))
+    seconds = static_cast<std::uint32_t>(*number);
+  else
+    report.warning(pair.key, fmt::format("is ignored: {}", number.error().text));
+}
+
+void take_extra_tags(InfluxConf& conf, const Pair& pair, const Report& report) {
+  for (const std::string_view word : split_list(pair.value)) {
+    bool* const tag = same_word(word, "cluster") ? &conf.tags_cluster
+                      : same_word(word, "sluid") ? &conf.tags_sluid
+                      : same_word(word, "uid")   ? &conf.tags_uid
+                      : same_word(word, "user")  ? &conf.tags_user
+                                                 : nullptr;
+    if (tag)
+      *tag = true;
+    else
+      report.warning(pair.key, fmt::format("{} is ignored; allowed: cluster, sluid, uid, user", word));
+  }
+}
+
 Result<void> take(InfluxConf& conf, const Pair& pair, const Report& report) {
   if (same_word(pair.key, "ProfileInfluxDBHost")) return take_url(conf, pair.value);
   if (same_word(pair.key, "ProfileInfluxDBDefault")) return take_profile(conf.profile, pair, report);
   if (same_word(pair.key, "ProfileInfluxDBDatabase")) return set_name(conf.database, pair.value);
   if (same_word(pair.key, "ProfileInfluxDBRTPolicy")) return set_name(conf.retention_policy, pair.value);
+  if (same_word(pair.key, "ProfileInfluxDBFrequency")) take_seconds(conf.frequency_s, pair, report);
+  if (same_word(pair.key, "ProfileInfluxDBTimeout")) take_seconds(conf.timeout_s, pair, report);
+  if (same_word(pair.key, "ProfileInfluxDBFlags"))
+    conf.grouped_fields = std::ranges::any_of(split_list(pair.value),
+                                              [](std::string_view word) { return same_word(word, "grouped_fields"); });
+  if (same_word(pair.key, "ProfileInfluxDBExtraTags")) take_extra_tags(conf, pair, report);
   if (same_word(pair.key, "ProfileInfluxDBUser")) conf.user = pair.value;
   if (same_word(pair.key, "ProfileInfluxDBPass")) conf.password = pair.value;
   return {};  // other keys are for plugins that are not in use
@@ -121,9 +149,10 @@ Result<InfluxConf> parse_influx_conf(std::string_view text, const std::string& f
   if (first_error(out, before).empty()) {
     need(conf.host, "ProfileInfluxDBHost");
     need(conf.database, "ProfileInfluxDBDatabase");
-    need(conf.retention_policy, "ProfileInfluxDBRTPolicy");
     if (!conf.password.empty()) need(conf.user, "ProfileInfluxDBUser");
   }
+  if (!conf.grouped_fields && (conf.tags_cluster || conf.tags_sluid || conf.tags_uid || conf.tags_user))
+    Report{out, file}.warning("ProfileInfluxDBExtraTags", "is ignored without ProfileInfluxDBFlags=grouped_fields");
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return conf;
 }

@@ -6,6 +6,7 @@
 #include "conf/other_conf.hpp"
 #include "exec/step_key.hpp"
 #include "exec/step_profile.hpp"
+#include "exec/step_state.hpp"
 #include "http_client/client.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
@@ -14,6 +15,10 @@ namespace flurm::noded {
 
 std::string influx_lines(const exec::StepKey& step, const std::string& node,
                          const std::vector<exec::ProfileSample>& samples);
+
+/// ProfileInfluxDBFlags=grouped_fields: a line for each sample.
+std::string grouped_influx_lines(const conf::InfluxConf& conf, const exec::StepState& step, const std::string& cluster,
+                                 const std::string& node, const std::vector<exec::ProfileSample>& samples);
 
 /// The request that stores the lines; they end up in the body.
 http_client::Request influx_request(const conf::InfluxConf& conf, std::string lines);

@@ -134,14 +134,16 @@ io::Task<void> Profiler::record_file(NodeJobPtr job, StepLink::Ptr link, std::fu
 
 io::Task<void> Profiler::record(NodeJobPtr job, StepLink::Ptr link) {
   StepSampler sampler(node_, link, link->state().profile.value_or(exec::StepProfile()));
-  Cadence storing(kStoreIntervalS);
+  const auto& influx = node_.setup.settings.influx;
+  const std::uint32_t store_interval_s = influx ? influx->frequency_s : kStoreIntervalS;
+  Cadence storing(store_interval_s);
   storing.take_turn(false);
   std::vector<exec::ProfileSample> samples;
   for (bool is_last = false; !is_last;) {
     is_last = all_tasks_exited(*link);
     auto sampling = sampler.add_due(samples, is_last);
     co_await sampling;
-    if (storing.take_turn(is_last) && !samples.empty()) {
+    if ((storing.take_turn(is_last) || store_interval_s == 0) && !samples.empty()) {
       auto writing = store(link, std::exchange(samples, {}));
       if (const bool goes_on = co_await writing; !goes_on) co_return;
     }
@@ -153,7 +155,11 @@ io::Task<void> Profiler::record(NodeJobPtr job, StepLink::Ptr link) {
 
 io::Task<bool> Profiler::store(StepLink::Ptr link, std::vector<exec::ProfileSample> samples) {
   if (!open_files_.contains(link.get())) {
-    influx_.enqueue(influx_lines(link->state().key, node_.setup.facts.node_name, samples));
+    const NodeSetup& setup = node_.setup;
+    const auto& conf = setup.settings.influx;
+    influx_.enqueue(conf && conf->grouped_fields ? grouped_influx_lines(*conf, link->state(), setup.config.cluster_name,
+                                                                        setup.facts.node_name, samples)
+                                                 : influx_lines(link->state().key, setup.facts.node_name, samples));
     co_return true;
   }
   if (node_.setup.settings.profile.hdf5_directory.empty()) co_return false;  // reconfigured
