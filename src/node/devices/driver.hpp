@@ -40,6 +40,7 @@ std::unique_ptr<Driver> make_nvml();
 std::unique_ptr<Driver> make_nvidia_proc();
 std::unique_ptr<Driver> make_rsmi();
 std::unique_ptr<Driver> make_oneapi();
+std::unique_ptr<Driver> make_neuron();
 std::unique_ptr<Driver> make_cpufreq();
 /// Null in a build without FreeIPMI.
 std::unique_ptr<Driver> make_ipmi(const exec::DeviceRequest& request);

@@ -18,13 +18,14 @@ std::unique_ptr<Driver> make_driver(const exec::DeviceRequest& request) {
   if (request.driver == "nvidia") return make_nvidia_proc();
   if (request.driver == "rsmi") return make_rsmi();
   if (request.driver == "oneapi") return make_oneapi();
+  if (request.driver == "nrt") return make_neuron();
   if (request.driver == "cpu") return make_cpufreq();
   return request.driver == "ipmi" ? make_ipmi(request) : nullptr;
 }
 
 Result<exec::DeviceResponse> detect_gpus(exec::DeviceRequest request) {
   if (request.driver == "full") {
-    for (const char* driver : {"nvml", "nvidia", "rsmi", "oneapi"}) {
+    for (const char* driver : {"nvml", "nvidia", "rsmi", "oneapi", "nrt"}) {
       request.driver = driver;
       if (auto found = detect_gpus(request); found && (!found->gpus.empty() || !found->warnings.empty())) return found;
     }

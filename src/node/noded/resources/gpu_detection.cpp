@@ -12,6 +12,7 @@ namespace flurm::noded {
 namespace {
 
 std::uint32_t vendor_flag(std::string_view driver) {
+  if (driver == "nrt") return 0;
   if (driver == "rsmi") return gres_flag::env_rsmi;
   return driver == "oneapi" ? gres_flag::env_oneapi : gres_flag::env_nvml;
 }
@@ -29,7 +30,7 @@ std::string_view configurable_type(std::string_view type) {
 }  // namespace
 
 DetectedGpus detect_gpus(const std::string& how, std::uint32_t timeout_s, const conf::Report& report) {
-  if (how.empty() || how == "off" || how == "nrt") return {};
+  if (how.empty() || how == "off") return {};
   const auto response = run_device_helper({.driver = how, .timeout_s = timeout_s});
   if (!response) {
     report.warning("AutoDetect", response.error().text + "; using only the devices listed in File");
