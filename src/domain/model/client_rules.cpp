@@ -41,7 +41,7 @@ consteval auto rules_by_release() {
       {.release = wire::v23_11,
        .added = {root_uses_any_reservation, shows_shares_by_device, omits_working_cluster, omits_node_aliases}},
       {.release = wire::v24_05, .added = {records_absolute_output}},
-      {.release = wire::v24_11, .added = {signal_needs_preemption, exports_oom_kill_step}},
+      {.release = wire::v24_11, .added = {signal_needs_preemption, exports_oom_kill_step, steps_rotate}},
       {.release = wire::v25_05, .added = {shows_default_output}, .removed = {records_absolute_output}},
       {.release = wire::v25_11, .added = {file_names_use_node_name}},
       {.release = wire::v26_05,

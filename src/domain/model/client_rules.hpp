@@ -119,6 +119,8 @@ enum class ClientRule : std::uint8_t {
   step_overcommits_own_cores,
   /// A step that inherits --tres-per-task gets the CPUs that MaxMemPerCPU has added to it.
   step_inherits_task_cpus,
+  /// A step starts at the node after the last step's. Older scripts may expect their steps on the job's first node.
+  steps_rotate,
 
   // Checks of a submission.
 

@@ -321,7 +321,7 @@ std::uint32_t fill_sockets(const NodeInfo& node, Cores cores) {
 }
 
 std::uint32_t cpus_for_memory(const Demand& d, const NodeInfo& node, std::uint32_t cpus) {
-  if (d.unit == Unit::node || (d.unit == Unit::cpu && !d.whole_node)) return cpus;
+  if (d.unit == Unit::cpu && !d.whole_node) return cpus;
   if (d.threads == 0 || d.threads >= node.cpus_per_core) return cpus;
   return cpus / node.cpus_per_core * d.threads;
 }

@@ -135,7 +135,7 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
     offer.max_cpus = count(free) * node.cpus_per_core;
     offer.cpus = node.cpus;
     if (d.counts_memory && d.memory_mib != 0) {
-      const std::uint64_t need = d.memory_per_cpu ? d.memory_mib * offer.cpus : d.memory_mib;
+      const std::uint64_t need = d.memory_per_cpu ? d.memory_mib * cpus_for_memory(d, node, offer.cpus) : d.memory_mib;
       if (need > room.memory_mib) return nothing();
     }
     return offer;

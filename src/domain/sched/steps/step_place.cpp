@@ -113,21 +113,12 @@ std::uint32_t slots_on(const StepView& view, const model::StepRequest& r, const 
 /// Source: slurm 26.05 src/stepmgr/stepmgr.c _next_node_inx(), _next_rank_start().
 class NodeOrder {
  public:
-  explicit NodeOrder(const StepView& view) {
-    const std::vector<NodeShare>& shares = view.job.allocation->shares;
-    order_.resize(shares.size());
+  explicit NodeOrder(const StepView& view, bool is_relative = false) {
+    order_.resize(view.job.allocation->shares.size());
     std::iota(order_.begin(), order_.end(), std::size_t{0});
-    if (shares.size() < 2 || (view.settings.topologies.empty() && view.settings.switches.empty())) return;
-    if (view.settings.cr_type & cr_bit::no_dist_topo_block && !view.settings.ranks_by_topology) return;
-    const auto all = model::topologies_of(view.settings);
-    const auto own = std::ranges::find(all, view.topology, &model::Topology::name);
-    std::vector<std::string_view> names;
-    for (const NodeShare& share : shares) names.push_back(view.nodes.find(share.node)->config.name);
-    ranks_ = node_ranks(own == all.end() ? all.front() : *own, names);
-    if (ranks_.empty()) return;
-    std::ranges::stable_sort(order_, {}, [&](std::size_t i) { return ranks_[i]; });
-    several_units_ = unit(0) != unit(order_.size() - 1);
-    if (several_units_ && view.job.next_step_node < order_.size()) first_ = view.job.next_step_node;
+    sort_by_rank(view);
+    rotates_ = several_units_ || follows(view, ClientRule::steps_rotate);
+    if (rotates_ && !is_relative && view.job.next_step_node < order_.size()) first_ = view.job.next_step_node;
   }
 
   /// In the order of ranks, for the tasks.
@@ -140,23 +131,36 @@ class NodeOrder {
   }
   /// Where the next step begins after one on these nodes.
   std::uint32_t after(const std::vector<bool>& picked) const {
-    if (!several_units_) return 0;
+    if (!rotates_) return 0;
     const std::size_t count = order_.size();
     std::size_t at = first_;
     for (std::size_t i = 0; i < count; ++i)
       if (picked[order_[(first_ + i) % count]]) at = (first_ + i) % count;
     std::size_t next = (at + 1) % count;
-    while (unit(next) == unit(at)) next = (next + 1) % count;
+    while (several_units_ && unit(next) == unit(at)) next = (next + 1) % count;
     return static_cast<std::uint32_t>(next);
   }
 
  private:
+  void sort_by_rank(const StepView& view) {
+    const std::vector<NodeShare>& shares = view.job.allocation->shares;
+    if (shares.size() < 2 || (view.settings.topologies.empty() && view.settings.switches.empty())) return;
+    if (view.settings.cr_type & cr_bit::no_dist_topo_block && !view.settings.ranks_by_topology) return;
+    const auto all = model::topologies_of(view.settings);
+    const auto own = std::ranges::find(all, view.topology, &model::Topology::name);
+    std::vector<std::string_view> names;
+    for (const NodeShare& share : shares) names.push_back(view.nodes.find(share.node)->config.name);
+    ranks_ = node_ranks(own == all.end() ? all.front() : *own, names);
+    if (ranks_.empty()) return;
+    std::ranges::stable_sort(order_, {}, [&](std::size_t i) { return ranks_[i]; });
+    several_units_ = unit(0) != unit(order_.size() - 1);
+  }
   std::uint32_t unit(std::size_t place) const { return ranks_[order_[place]] >> kRankUnitShift; }
 
   std::vector<std::size_t> order_;
   std::vector<std::uint32_t> ranks_;
   std::size_t first_ = 0;
-  bool several_units_ = false;
+  bool several_units_ = false, rotates_ = false;
 };
 
 /// The choice of nodes. Nodes are known by their place in the job's allocation.
@@ -200,6 +204,9 @@ class NodeChoice {
     }
     return picked_;
   }
+
+  /// False if the step has named all its nodes, or takes all there are.
+  bool took_turns() const { return took_turns_; }
 
  private:
   using Set = std::vector<bool>;
@@ -248,6 +255,8 @@ class NodeChoice {
   Result<void> look() {
     available_.assign(shares_.size(), false);
     usable_.assign(shares_.size(), 0);
+    if (std::ranges::none_of(turn_, [&](std::size_t i) { return has_feature(i); }))
+      return fail(Errc::invalid_feature, "no node of the job has the feature {}", r_.features);
     FLURM_TRY(const Set out, excluded());
     if (!r_.node_list.empty()) {
       FLURM_TRY(const Set wanted, named(r_.node_list));
@@ -437,6 +446,7 @@ class NodeChoice {
       if (picked_[i]) cpus -= std::min(cpus, usable_[i]);
     const auto chosen = nodes_with(set, target, cpus);
     if (!chosen) return false;
+    took_turns_ = true;
     for (std::size_t i = 0; i < shares_.size(); ++i)
       if ((*chosen)[i]) {
         picked_[i] = true;
@@ -504,7 +514,7 @@ class NodeChoice {
   std::vector<std::uint32_t> usable_;  // CPUs
   std::uint32_t blocked_nodes_ = 0, blocked_cpus_ = 0, memory_blocked_nodes_ = 0, memory_blocked_cpus_ = 0;
   std::uint32_t gres_lacking_ = 0;  // nodes that never have enough
-  bool some_down_ = false;
+  bool some_down_ = false, took_turns_ = false;
 };
 
 /// "srun -w n1,n1,n2 -m arbitrary": the chosen node of each task.
@@ -691,9 +701,10 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
     r.num_tasks = tasks;
     r.cpu_count = model::count32(tasks, out.cpus_per_task);
   }
-  const NodeOrder order(view);
-  FLURM_TRY(const std::vector<bool> picked, NodeChoice(view, r, out.cpus_per_task, gres, order.turn()).choose());
-  out.next_node = order.after(picked);
+  const NodeOrder order(view, r.relative != kNoVal16);
+  NodeChoice choice(view, r, out.cpus_per_task, gres, order.turn());
+  FLURM_TRY(const std::vector<bool> picked, choice.choose());
+  out.next_node = choice.took_turns() ? order.after(picked) : r.min_nodes == kInfinite32 ? 0 : view.job.next_step_node;
   std::vector<NodeShare> chosen;
   for (std::size_t i = 0; i < picked.size(); ++i)
     if (picked[i]) chosen.push_back(allocation.shares[i]);
