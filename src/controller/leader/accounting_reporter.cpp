@@ -5,6 +5,7 @@
 
 #include "base/log.hpp"
 #include "conf/lines.hpp"
+#include "conf/values.hpp"
 #include "io/clock.hpp"
 #include "io/worker.hpp"
 #include "rpc/frames.hpp"
@@ -51,6 +52,24 @@ auto user_name_lookup(auth::Users& users, bool& is_out) {
     is_out = !user && auth::is_outage(user.error());
     return user ? user->name : std::string();
   };
+}
+
+/// AccountingStorageParameters=max_step_records. It does not apply to the batch, extern and interactive steps.
+template <class Reports>
+void omit_surplus_steps(Reports& reports, std::vector<std::uint64_t>& db_index, const conf::Config& config) {
+  std::uint64_t most = kNoVal32;
+  for (const std::string_view item : conf::split_list(config.accounting_storage_params))
+    if (const std::size_t equals = item.find('='); same_word(item.substr(0, equals), "max_step_records"))
+      most = conf::parse_number(item.substr(equals + 1), 0, kNoVal32).value_or(kNoVal32);
+  std::size_t kept = 0;
+  for (std::size_t i = 0; i < reports.size(); ++i) {
+    const Report& report = *reports[i];
+    if (report.about_step() && report.step && !report.step->reserved() && report.step->number() >= most) continue;
+    db_index[kept] = db_index[i];
+    reports[kept++] = reports[i];
+  }
+  reports.resize(kept);
+  db_index.resize(kept);
 }
 
 }  // namespace
@@ -279,6 +298,13 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
   const std::uint64_t epoch = leadership_epoch_;
   const auto state = context_.replica.snapshot();
   Batch batch = next(*state);
+  const std::uint64_t last_number = batch.reports.empty() ? 0 : batch.reports.back()->number;
+  omit_surplus_steps(batch.reports, batch.db_index, *context_.config);
+  if (batch.reports.empty() && last_number != 0) {
+    auto proposal = context_.replica.propose(state::ForgetReports{.up_to = last_number});
+    const Result<state::Reply> reply = co_await proposal;
+    co_return reply ? Result<void>() : fail(reply.error());
+  }
   if (state->settings.multifactor) {
     // Fair shares of all associations take longer than the rest of a batch.
     state::ScaleInputs of = state::scale_inputs(*state, state->now);
@@ -326,7 +352,7 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
     }
     if (epoch != leadership_epoch_) co_return fail(Errc::closed);
     if (!done) break;
-    taken = report.number;
+    taken = i + 1 == batch.reports.size() ? last_number : report.number;
     if (report.kind == Report::Kind::job_end) db_index_.erase(run_of(*report.job));
   }
   if (taken != 0) {
