@@ -2,6 +2,7 @@
 #include "exec/memory_file.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -24,5 +25,16 @@ Result<Fd> sealed_file(const char* name, std::string_view bytes) {
     return fail(Errc::io, "memory file {}: {}", name, std::strerror(errno));
   return file;
 }
+
+// A lock lasts until the last copy of its descriptor is closed.
+Result<void> follow_holders(Fd& file) {
+  Fd again(open(fmt::format("/proc/self/fd/{}", file.get()).c_str(), O_RDONLY | O_CLOEXEC));
+  if (!again || flock(file.get(), LOCK_EX | LOCK_NB) != 0)
+    return fail(Errc::io, "memory file: {}", std::strerror(errno));
+  file = std::move(again);
+  return {};
+}
+
+bool is_still_held(const Fd& file) { return flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK; }
 
 }  // namespace flurm::exec

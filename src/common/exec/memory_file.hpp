@@ -12,4 +12,9 @@ Result<Fd> memory_file(const char* name);
 /// Has `bytes`, is positioned at the start, and can never be changed. Errors: io.
 Result<Fd> sealed_file(const char* name, std::string_view bytes);
 
+/// Replaces `file` by a new descriptor for reading it, with which is_still_held() can follow the copies of the old one
+/// that children have inherited. Errors: io; `file` is then unchanged.
+Result<void> follow_holders(Fd& file);
+bool is_still_held(const Fd& file);
+
 }  // namespace flurm::exec

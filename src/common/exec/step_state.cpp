@@ -74,6 +74,7 @@ void fields(codec::Archive& ar, StepState& m) {
   ar("devices", m.devices, codec::since(8));
   ar("cgroup", codec::present_u8(m.cgroup), codec::since(8));
   ar("mpi_job_id", m.mpi_job_id, codec::since(8));
+  ar("kills_gently", m.kills_gently, codec::since(9));
 }
 
 void fields(codec::Archive& ar, StepReply& m) {

@@ -73,6 +73,7 @@ struct StepState {
   std::vector<StepClient> clients;  ///< without their keys
   bool launch_told = false;
   bool kill_wanted = false;              ///< a task asked for the end of the whole step
+  bool kills_gently = false;             ///< with that: SIGTERM first, and SIGKILL after KillWait
   std::uint16_t x11_display = 0;         ///< of the extern step: for the job's tasks on this node; 0: none
   std::string xauthority;                ///< file with the key to it
   std::string node_above;                ///< as in StepLaunch

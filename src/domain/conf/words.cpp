@@ -105,7 +105,7 @@ constexpr Word kPrivate[] = {
 constexpr Word kProlog[] = {
     {"Alloc", kPrologAlloc},
     {"Contain", kPrologAlloc | kPrologContain},
-    {"DeferBatch", kPrologDeferBatch},
+    {"DeferBatch", kPrologAlloc | kPrologDeferBatch},
     {"ForceRequeueOnFail", kPrologAlloc | kPrologForceRequeue},
     {"NoHold", kPrologAlloc | kPrologNoHold},
     {"RunInJob", kPrologAlloc | kPrologContain | kPrologRunInJob},

@@ -239,7 +239,7 @@ TEST_F(NodeServiceTest, supervisor_that_hangs) {
   const auto update = controller_.last<wire::UpdateNode>(MsgType::REQUEST_UPDATE_NODE);
   EXPECT_EQ(update.node_names, "n1");
   EXPECT_EQ(update.node_state, 0x200u);
-  EXPECT_EQ(update.reason, "Kill task failed");
+  EXPECT_TRUE(update.reason.value_or("").starts_with("Kill task failed (JobId="));
   EXPECT_EQ(exec::read_file(dir_ + "/unkillable.out", 100).value_or(""), "7\n");
   EXPECT_NE(node_->jobs.find(7), nullptr);
   kill(supervisor, SIGCONT);

@@ -110,8 +110,8 @@ void Step::task_ended(int local_id, int wait_status) {
 }
 
 void Step::end() {
-  session_.reset();
   if (stack_) (void)stack_->call(Phase::exit, &job_);
+  session_.reset();  // last, because closing it may remove what the plugins use
 }
 
 // --- in the task's process ----------------------------------------------------------------------------------------

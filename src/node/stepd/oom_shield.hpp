@@ -1,4 +1,4 @@
-// stepd/oom_shield.hpp — the kernel may kill a step for its memory, but not the step's supervisor.
+// stepd/oom_shield.hpp — the kernel may kill a step for its memory, and the step's supervisor only as the last resort.
 #pragma once
 #include <string_view>
 
@@ -23,7 +23,8 @@ class OomShield {
   }
 
  private:
-  static constexpr std::string_view kSpared = "-1000";
+  /// Not -1000: in a cgroup without memory, a step daemon that cannot be killed at all would spin in the kernel.
+  static constexpr std::string_view kSpared = "-999";
   void write(std::string_view score) const;
 
   exec::Fd score_;

@@ -87,7 +87,7 @@ void Supervisor::check_oom_kill_step() {
   oom_check_at_ms_ = 0;
   tracker_->kill_all();
   if (launch_.node_count == 1) return;
-  kill_wanted_ = true;
+  kill_wanted_ = oom_killed_step_ = true;
   tell_daemons();
 }
 

@@ -109,6 +109,7 @@ io::Task<int> NodeContext::run_job_scripts(std::string kind, std::string pattern
   call.confine = script_confinement(*this, job, call.kind);
   scripts.track(call, job.job_id);
   auto plugins = run_plugins(call);
+  call.waits_for_output = true;
   int status = co_await plugins;
   if (!pattern.empty()) {
     auto running = run_scripts(loop, children, std::move(pattern), std::move(call));

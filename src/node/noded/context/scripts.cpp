@@ -11,15 +11,18 @@
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
+#include "io/timer.hpp"
 #include "io/worker.hpp"
 
 namespace flurm::noded {
 namespace {
 
 constexpr std::uint64_t kKilledWaitMs = 5000;  // a process that SIGKILL does not end is stuck in the kernel
+constexpr std::uint64_t kOutputPauseMaxMs = 250;
 constexpr std::size_t kLoggedOutputMax = 4096;
 
 io::Task<bool> exited(io::OneShot<int> exit, std::uint64_t timeout_ms, int* status) {
@@ -70,6 +73,8 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
   }
   FLURM_TRACE("script.started", {"program", call.program}, {"pid", started->pid}, {"kind", call.kind});
   const std::shared_ptr<void> record = call.on_start ? call.on_start(started->pid) : nullptr;
+  const bool follows_output = call.waits_for_output && exec::follow_holders(started->output);
+  const auto deadline = call.timeout_ms == 0 ? io::Deadline::never() : io::Deadline::in_ms(call.timeout_ms);
   io::OneShot<int> exit(loop);
   children.watch(started->pid, [exit](int status, const rusage&) { exit.set(status); });
   auto first = exited(exit, call.timeout_ms, &result.wait_status);
@@ -81,6 +86,15 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
     children.watch(started->pid, [again](int status, const rusage&) { again.set(status); });
     auto second = exited(again, kKilledWaitMs, &result.wait_status);
     (void)co_await second;
+  }
+  for (std::uint64_t pause_ms = 1; follows_output && result.wait_status == 0 && exec::is_still_held(started->output);
+       pause_ms = std::min(pause_ms * 2, kOutputPauseMaxMs)) {
+    if (deadline.left_ms() == 0) {
+      log(Level::warn, "noded.script_left_processes", {{"kind", call.kind}, {"program", call.program}});
+      break;
+    }
+    auto pausing = io::sleep(loop, pause_ms);
+    co_await pausing;
   }
   FLURM_TRACE("script.ended", {"pid", started->pid}, {"status", result.wait_status});
   result.output = exec::script_output(started->output, call.output_max);

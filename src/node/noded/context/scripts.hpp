@@ -25,6 +25,8 @@ struct ScriptCall {
   exec::Environment env;
   std::uint64_t timeout_ms = 0;  ///< 0: no limit
   std::size_t output_max = 4096;
+  /// It lasts, within its timeout, until the processes that it has started have closed its output.
+  bool waits_for_output = false;
   /// If set, the program starts only after this has succeeded for its process.
   std::function<Result<void>(pid_t)> confine{};
   /// If set, it is called for each process that has started. Its result is released when the process has exited.

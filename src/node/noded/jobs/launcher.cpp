@@ -262,6 +262,9 @@ io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) 
       order.environment = std::move(merged).take_entries();
     } else {
       log(Level::error, "noded.user_environment", {{"job_id", job->id()}, {"error", login.error().text}});
+      auto failing = reporter_.environment_failed(job);
+      if (!job->terminating) co_await failing;
+      co_return Errc::success;
     }
   }
   if (job->terminating) co_return Errc::success;
@@ -515,6 +518,7 @@ io::Task<void> Launcher::run_prolog(NodeJobPtr job) {
     }
     auto identifying = node_.identity_for(job->facts.credential->id);
     if (auto user = co_await identifying) job->facts.user_name = user->name;
+    io::spawn(reporter_.watch_prolog(job));
     auto running = node_.run_job_scripts("prolog", node_.setup.config.prolog, node_.setup.config.prolog_timeout,
                                          prolog_with_devices(*job), job->facts);
     const int status = co_await running;

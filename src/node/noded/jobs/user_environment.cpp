@@ -58,6 +58,9 @@ io::Task<Result<std::vector<std::string>>> user_environment(NodeContext& node, s
   auto looking = io::on_slow_worker(node.loop, [&] { return with_login_shell(*launch, node.users); });
   launch = co_await looking;
   if (!launch) co_return fail(launch.error());
+  // A service account has no profile that could be missed.
+  if (const std::string_view program = launch->program.text(); program.ends_with("/nologin") || program.ends_with("/false"))
+    co_return std::vector<std::string>();
   if (node.is_terminating(job_id)) co_return fail(Errc::already_done, "the job is terminating");
   auto shell = node.helpers.start(node.setup.supervisor_program, *launch);
   if (!shell) co_return fail(shell.error());

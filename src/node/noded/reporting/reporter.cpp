@@ -28,6 +28,12 @@ constexpr int kCgroupTries = 100;
 constexpr std::uint64_t kCgroupPauseMs = 20;
 constexpr std::uint64_t kUnkillableProgramMs = 300'000;
 
+std::string step_name(std::uint32_t step_id) {
+  if (step_id == kBatchStep) return "batch";
+  if (step_id == kExternStep) return "extern";
+  return step_id == kInteractiveStep ? "interactive" : std::to_string(step_id);
+}
+
 wire::StepId batch_step(std::uint32_t job_id) {
   wire::StepId step;
   step.job_id = JobId{job_id};
@@ -254,16 +260,16 @@ io::Task<Result<std::uint32_t>> Reporter::pass_on(NodeJobPtr job, wire::StepComp
 void Reporter::step_changed(const NodeJobPtr& job, const StepLink::Ptr& link) {
   clients_.look(job, link);
   if (link->state().kill_wanted && !std::exchange(link->kill_asked, true)) {
-    io::spawn(kill_step(*this, wire_step(link->state().key)));
+    io::spawn(kill_step(*this, wire_step(link->state().key), link->state().kills_gently));
   }
 }
 
 /// A task gave up the whole parallel program (PMI_Abort): its fellows on other nodes end as well.
-io::Task<void> Reporter::kill_step(Reporter& self, wire::StepId step) {
+io::Task<void> Reporter::kill_step(Reporter& self, wire::StepId step, bool gently) {
   wire::JobStepKill order;
   order.step_id = step;
   order.sjob_id = std::to_string(step.job_id.v);
-  order.signal = SIGKILL;
+  order.signal = gently ? std::uint16_t{exec::kSignalTermKill} : std::uint16_t{SIGKILL};
   auto asking = self.node_.ask_until_answered(Outgoing::of(wire::MsgType::REQUEST_CANCEL_JOB_STEP, std::move(order)));
   (void)co_await asking;
 }
@@ -354,6 +360,36 @@ io::Task<void> Reporter::launch_failed(NodeJobPtr job, Errc rc) {
   }
   --job->reports;
   job->changed.notify();
+}
+
+io::Task<void> Reporter::environment_failed(NodeJobPtr job) {
+  constexpr std::uint32_t kEnvironmentFailed = 1U << 9;  // JOB_GETENV_FAILED
+  ++job->reports;
+  auto looking = run_at_controller(job->id());
+  const std::optional<JobRun> run = co_await looking;
+  if (run && run->active && run->restart_count == run_of(*job)) {
+    auto starting_over =
+        start_over(job->id(), model::job_flag::requeue_hold | model::job_flag::launch_failed | kEnvironmentFailed);
+    co_await starting_over;
+  }
+  --job->reports;
+  job->changed.notify();
+}
+
+io::Task<void> Reporter::watch_prolog(NodeJobPtr job) {
+  const std::uint64_t patience_s = std::max<std::uint64_t>(node_.setup.config.msg_timeout, 4) - 2;
+  const auto deadline = io::Deadline::in_ms(patience_s * 1000);
+  while (job->prolog == NodeJob::Prolog::running && deadline.left_ms() > 0) {
+    auto waiting = job->changed.changed(deadline);
+    (void)co_await waiting;
+  }
+  // A batch job has no client, and its output file does not exist yet.
+  if (job->prolog != NodeJob::Prolog::running || job->terminating || job->batch_ordered) co_return;
+  wire::JobNotify note;
+  note.step_id.job_id = JobId{job->id()};
+  note.message = "Prolog hung on node " + node_.setup.facts.node_name;
+  auto noting = node_.controller.ask(Outgoing::of(wire::MsgType::REQUEST_JOB_NOTIFY, std::move(note)));
+  (void)co_await noting;
 }
 
 io::Task<void> Reporter::node_failed(NodeJobPtr job, std::string fault) {
@@ -466,7 +502,7 @@ io::Task<void> Reporter::kill_failed(exec::StepKey step) {
     auto running = run_script(node_.loop, node_.children, std::move(call));
     (void)co_await running;
   }
-  auto draining = faults_.drain("Kill task failed");
+  auto draining = faults_.drain(fmt::format("Kill task failed (JobId={} StepId={})", step.job_id, step_name(step.step_id)));
   co_await draining;
 }
 

@@ -41,7 +41,11 @@ class Reporter {
   /// The job could not be launched: has it requeued and held, or killed where it may not be requeued. Counts in
   /// job->reports meanwhile.
   io::Task<void> launch_failed(NodeJobPtr job, Errc rc);
-  /// In its place if `fault` (see NodeFaults) is the cause: drains the node, and has the job run elsewhere or killed.
+  /// The same if the user's login environment could not be loaded, in which case the job is always held.
+  io::Task<void> environment_failed(NodeJobPtr job);
+  /// Tells the job's client if its prolog is still running when a request would time out.
+  io::Task<void> watch_prolog(NodeJobPtr job);
+  /// In place of launch_failed() if `fault` (see NodeFaults) is the cause: drains the node, and has the job run elsewhere or killed.
   /// Counts in job->reports meanwhile.
   io::Task<void> node_failed(NodeJobPtr job, std::string fault);
   /// Only drains the node, before the job's resources are given to another. Counts in job->reports meanwhile.
@@ -78,7 +82,7 @@ class Reporter {
   /// A job that may not start over is ended; `why` is told to its client before.
   io::Task<Errc> start_over(std::uint32_t job_id, std::uint32_t flags, std::string why = {});
   io::Task<void> kill_job(std::uint32_t job_id, std::string why = {});
-  static io::Task<void> kill_step(Reporter& self, wire::StepId step);
+  static io::Task<void> kill_step(Reporter& self, wire::StepId step, bool gently);
   static io::Task<void> wait_for_clients(NodeJobPtr job, io::Event told);
   static io::Task<void> tell_clients(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                      io::Event told);
