@@ -95,7 +95,8 @@ flurm::daemon::CommandLine command_line(flurm::noded::ServiceOptions& options, W
   flag('Z', "register as a dynamic node, which needs no line in slurm.conf", options.dynamic);
   text(0, "authinfo", "TEXT", "with --conf-server: the AuthInfo to use until slurm.conf has been fetched",
        options.auth_info);
-  text(0, "conf", "'KEY=VALUE …'", "with -Z: node parameters, as on a NodeName line", options.dynamic_conf);
+  text(0, "conf", "'KEY=VALUE …'", "as on a NodeName line: any parameters with -Z, else Topology",
+       options.dynamic_conf);
   text(0, "conf-server", "HOST[:PORT]", "fetch the configuration from this controller (default: $SLURM_CONF_SERVER)",
        options.conf_server);
   text(0, "deputy", "PROTOCOL", "internal: act as step proxy for a flurmstepd while slurmd manages the node",

@@ -75,7 +75,8 @@ TEST(TopologyConf, lines) {
   EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Switches=b\n").find("undefined switch b"), std::string::npos);
   EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Switches=b\nSwitchName=b Switches=a\n").find("own ancestor"),
             std::string::npos);
-  EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a\n").find("either Nodes or Switches"), std::string::npos);
+  EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a\nSwitchName=b Nodes=x Switches=a\n").find("not both"),
+            std::string::npos);
   EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Nodes=x\nSwitchName=a Nodes=y\n").find("twice"),
             std::string::npos);
 }

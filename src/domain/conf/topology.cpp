@@ -168,8 +168,13 @@ class YamlReader {
     return each(all, [&](const Yaml& one) {
       SwitchDef& def = d.switches.emplace_back();
       std::string nodes, children;
-      return text(one, "switch", def.name) && text(one, "nodes", nodes) && text(one, "children", children) &&
-             names(nodes, def.nodes) && names(children, def.switches);
+      if (!text(one, "switch", def.name) || !text(one, "nodes", nodes) || !text(one, "children", children))
+        return false;
+      if (!nodes.empty() && !children.empty()) {
+        report_.warning("children", fmt::format("ignored, because switch {} has nodes", def.name));
+        children.clear();
+      }
+      return names(nodes, def.nodes) && names(children, def.switches);
     });
   }
   bool names(const std::string& list, std::vector<std::string>& out) const {

@@ -62,8 +62,9 @@ class TopologyReader {
         report.error(pair.key, "is not a key of SwitchName lines; allowed: Nodes, Switches, LinkSpeed");
       }
     }
-    if (one.nodes.empty() == one.switches.empty())
-      report.error("SwitchName", one.name + " needs either Nodes or Switches");
+    // A switch with neither is a leaf that nodes can join later.
+    if (!one.nodes.empty() && !one.switches.empty())
+      report.error("SwitchName", one.name + " can have either Nodes or Switches, not both");
     if (!place_.emplace(one.name, conf_.switches.size()).second)
       return report.error("SwitchName", one.name + " is configured twice");
     conf_.switches.push_back(std::move(one));

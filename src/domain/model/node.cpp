@@ -63,6 +63,7 @@ void fields(codec::Archive& ar, NodePower& p) {
   ar("hostname", p.hostname);
   ar("action", p.action);
   ar("is_manual", p.is_manual, codec::since(17));
+  ar("place", codec::present_bool(p.place), codec::since(19));
 }
 
 void fields(codec::Archive& ar, Node& n) {

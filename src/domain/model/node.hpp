@@ -48,6 +48,7 @@ struct NodePower {
   std::string address, hostname;  // of a cloud node, as configured: it has them again when its machine is gone
   std::string action;             // the PowerAction that was named with the flag power_up or power_down
   bool is_manual = false;         // it is managed, but no job may have it switched on
+  std::optional<std::string> place{};  // of a cloud node that was moved: where the topology files have it
 };
 
 struct Node {

@@ -106,4 +106,25 @@ Result<void> move_nodes(Settings& settings, const NodePlaces& places) {
   return {};
 }
 
+std::map<std::string, std::string> places_of(const Settings& settings, const std::vector<std::string>& names) {
+  std::map<std::string, std::string> places;
+  if (names.empty()) return places;
+  for (const std::string& name : names) places[name];
+  for (const Topology& topology : topologies_of(settings)) {
+    const auto note = [&](const std::string& unit, const std::string& nodes) {
+      const auto members = expand_hosts(nodes).value_or(std::vector<std::string>());
+      for (std::size_t position = 0; position < members.size(); ++position) {
+        const auto found = places.find(members[position]);
+        if (found == places.end()) continue;
+        found->second += fmt::format("{}{}:{}", found->second.empty() ? "" : ",", topology.name, unit);
+        if (topology.kind == Topology::Kind::ring) found->second += fmt::format(":{}", position);
+      }
+    };
+    for (const Switch& each : topology.switches)
+      if (each.switches.empty()) note(each.name, each.nodes);
+    for (const TopologyUnit& each : topology.units) note(each.name, each.nodes);
+  }
+  return places;
+}
+
 }  // namespace flurm::model

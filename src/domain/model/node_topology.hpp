@@ -14,4 +14,7 @@ using NodePlaces = std::map<std::string, std::vector<std::string>>;
 /// Errors, after which nothing has changed: requested_topo_config_unavailable.
 Result<void> move_nodes(Settings& settings, const NodePlaces& places);
 
+/// The present place of each of these nodes, as move_nodes() takes it. Places in a torus cannot be written.
+std::map<std::string, std::string> places_of(const Settings& settings, const std::vector<std::string>& names);
+
 }  // namespace flurm::model

@@ -3,9 +3,11 @@
 // What could not be recorded is not answered: to a node any answer says that it need not report again.
 #include <algorithm>
 #include <map>
+#include <sstream>
 
 #include "base/hostlist.hpp"
 #include "codec/unpack.hpp"
+#include "conf/lines.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/future_nodes.hpp"
 #include "handlers/nodes/reported_run.hpp"
@@ -225,6 +227,24 @@ std::optional<state::UpdateNodes> cloud_address(const conf::Config& config, cons
   return out;
 }
 
+/// The Topology of the daemon's --conf. It counts once for each boot, so that a later `scontrol update` stays.
+/// Source: slurm 26.05 src/slurmctld/node_mgr.c validate_node_specs().
+std::optional<state::UpdateNodes> reported_place(const model::Node* node, const wire::NodeRegistrationStatus& status) {
+  constexpr std::int64_t kBootTimeJitterS = 2;
+  if (!node || node->has(model::node_flag::powering_down)) return std::nullopt;
+  if (!node->asleep() && status.timestamp - status.up_time <= node->boot_time + kBootTimeJitterS) return std::nullopt;
+  std::istringstream words(status.dynamic_conf);
+  for (std::string word; words >> word;) {
+    const std::size_t equals = word.find('=');
+    if (equals == word.npos || !conf::same_word(word.substr(0, equals), "Topology")) continue;
+    state::UpdateNodes out{.nodes = {node->id}};
+    out.topology = word.substr(equals + 1);
+    std::erase(*out.topology, '"');
+    if (!out.topology->empty() && out.topology != node->topology) return out;
+  }
+  return std::nullopt;
+}
+
 Answer registration_response(const conf::Config& config, const Call& call, const std::string& name) {
   return answer(call, wire::MsgType::RESPONSE_NODE_REGISTRATION,
                 wire::NodeRegistrationResponse{.tres_list = counted_tres(config), .node_name = name});
@@ -267,6 +287,13 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     if (!noted) co_return Answer::none();
   }
   state::RegisterNode command;
+  snapshot = c.replica.snapshot();
+  if (auto placed = reported_place(snapshot->node(status->node_name), *status)) {
+    auto placing = c.replica.propose(std::move(*placed));
+    const Result<state::Reply> noted = co_await placing;
+    if (noted && noted->code == Errc::requested_topo_config_unavailable)
+      command.invalid_reason = "Failed to set topology: " + noted->text;
+  }
   command.name = status->node_name;
   command.protocol_version = call.version;
   command.version = status->version;

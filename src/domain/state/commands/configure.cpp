@@ -4,6 +4,7 @@
 
 #include "base/hostlist.hpp"
 #include "model/node_topology.hpp"
+#include "state/cloud_places.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/features.hpp"
@@ -124,6 +125,9 @@ void restore_places(ClusterState& state, bool of_static_nodes) {
     else
       edit_node(state, id, [](Node& node) { node.topology.reset(); });
   }
+  std::vector<std::string> moved;
+  for (const auto& each : places) moved.insert(moved.end(), each.second.begin(), each.second.end());
+  remember_cloud_places(state, moved);
   if (model::move_nodes(state.settings, places)) return;
   for (const auto& each : places)
     if (!model::move_nodes(state.settings, {each}))

@@ -9,6 +9,7 @@
 #include "model/node_topology.hpp"
 #include "model/restricted_cores.hpp"
 #include "model/spec_override.hpp"
+#include "state/cloud_places.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/faulty_nodes.hpp"
@@ -441,6 +442,11 @@ Reply apply_to(ClusterState& state, const UpdateNodes& command) {
   model::NodePlaces places;
   for (const model::NodeId id : command.nodes)
     if (command.topology && state.node(id)) places[*command.topology].push_back(state.node(id)->config.name);
+  std::vector<std::string> unmoved;
+  for (const auto& each : places)
+    for (const std::string& name : each.second)
+      if (const Node* node = state.node(name); node && !node->topology) unmoved.push_back(name);
+  remember_cloud_places(state, unmoved);
   if (const auto moved = model::move_nodes(state.settings, places); !moved)
     return {.code = moved.error().code, .text = moved.error().text};
   for (model::NodeId id : command.nodes) {

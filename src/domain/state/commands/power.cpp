@@ -8,6 +8,7 @@
 
 #include "base/hostlist.hpp"
 #include "model/spec_override.hpp"
+#include "state/cloud_places.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
@@ -331,7 +332,7 @@ Reply apply_to(ClusterState& state, const PowerNodes& command) {
   const auto late = change_power(state, command.late, has(node_flag::powering_up), give_up_boot);
   for (const std::string& name : late) fail_jobs_on(state, state.node(name)->id);
   order_program<effect::ResumeFailed>(state, late);
-  change_power(state, command.off, has(node_flag::powering_down), set_powered_down);
+  restore_cloud_places(state, change_power(state, command.off, has(node_flag::powering_down), set_powered_down));
   change_power(state, command.retry, [&](const Node& node) { return may_retry(state, node); }, end_boot_failure);
   order_actions<effect::ResumeNodes>(state, change_power(state, command.resume, wants_power, begin_power_up));
   order_actions<effect::SuspendNodes>(state, change_power(state, command.suspend, may_suspend, begin_power_down));

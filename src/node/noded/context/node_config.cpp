@@ -286,6 +286,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   if (const auto error = conf::first_error(problems, earlier_problems); !error.empty()) return fail(Errc::einval, "{}", error);
   setup.booted = options.booted;
   setup.instance = options.instance;
+  setup.given_conf = options.dynamic_conf;
   std::optional<DetectedGpus> detected;
   if (options.dynamic) {
     FLURM_TRY(setup.dynamic_line, dynamic_line(options, setup.config));

@@ -59,6 +59,7 @@ struct NodeSetup {
   CpuMap cpus;                     ///< of this machine
   NodeResources gres;
   std::optional<conf::IpmiConf> ipmi;
+  std::string given_conf;    ///< --conf, from which the controller takes the Topology of a configured node
   std::string dynamic_line;  ///< NodeName line of a node that no file names, with which it registers
   NodeInstance instance;
   bool booted = false;       ///< the machine is to be taken for booted when this daemon started

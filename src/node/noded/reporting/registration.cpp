@@ -34,6 +34,7 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
   m.energy = node_.energy_now();
   m.flags = wire::slurmd_reg_flag_resp;
   m.gres_info = packed_report(setup.gres, setup.hardware.cpus, protocol);
+  m.dynamic_conf = setup.given_conf;
   if (!setup.dynamic_line.empty()) {
     m.dynamic_type = wire::NodeRegistrationStatus::comes_by_itself;
     m.dynamic_conf = setup.dynamic_line;
