@@ -22,7 +22,9 @@ constexpr std::int64_t kExchangeEveryS = 5;
 bool looks_for_nodes(const state::ClusterState& state, const model::Reservation& r) {
   if (r.has(flag::spec_nodes | flag::static_nodes | flag::maint | flag::gres) || (!r.whole_nodes && r.nodes.size() > 1))
     return false;
+  const model::Partition* partition = state.partition(r.partition);
   return std::ranges::any_of(r.nodes, [&](const model::ReservedNode& reserved) {
+    if (partition && !std::ranges::binary_search(partition->nodes, reserved.node)) return true;
     const model::Node* node = state.node(reserved.node);
     return !node || !node->usable() || (r.has(flag::replace) && !node->jobs.empty());
   });

@@ -18,8 +18,8 @@ struct Series {
   std::int64_t start = 0, length_s = 0, step_s = 0;
 };
 
-/// One that recurs on some days of the week is a weekly series for each. Days are those of UTC: all controllers have to come
-/// to the same.
+/// One that recurs on some days of the week is a weekly series for each. Days follow from the stored offset, or are
+/// those of UTC: all controllers have to come to the same.
 std::vector<Series> series_of(const Reservation& r, TimeS now) {
   const Reservation::Period period = r.period(now);
   const std::int64_t start = period.start.v, length = period.end.v - start;
@@ -29,7 +29,7 @@ std::vector<Series> series_of(const Reservation& r, TimeS now) {
   if (!r.has(resv_flag::weekday | resv_flag::weekend)) return {{start, length, 0}};
   std::vector<Series> out;
   for (std::int64_t at = start; at < start + kWeekS; at += kDayS) {
-    const std::int64_t day = (at / kDayS + 4) % 7;  // 0: Sunday; the first of 1970 was a Thursday
+    const std::int64_t day = ((at + r.utc_offset_s.value_or(0)) / kDayS + 4) % 7;  // 0: Sunday; the first of 1970 was a Thursday
     if ((day == 0 || day == 6) == r.has(resv_flag::weekend)) out.push_back({at, length, kWeekS});
   }
   return out;
@@ -54,9 +54,18 @@ std::vector<Series> all_occurrences(const Reservation& r, TimeS now) {
   return all;
 }
 
-bool any_meet(const std::vector<Series>& mine, const std::vector<Series>& theirs) {
+/// By how much the clocks were changed between the start of `from` and that of `to`.
+std::int64_t clock_change_s(const Reservation& from, const Reservation& to) {
+  return from.utc_offset_s && to.utc_offset_s ? std::int64_t{*to.utc_offset_s} - *from.utc_offset_s : 0;
+}
+
+/// Occurrences keep their local time of day, so what recurs is compared in local time.
+bool any_meet(const std::vector<Series>& mine, const std::vector<Series>& theirs, std::int64_t clock_change_s) {
   return std::ranges::any_of(mine, [&](const Series& a) {
-    return std::ranges::any_of(theirs, [&](const Series& b) { return meet(a, b); });
+    return std::ranges::any_of(theirs, [&](Series b) {
+      if (a.step_s != 0 || b.step_s != 0) b.start += clock_change_s;
+      return meet(a, b);
+    });
   });
 }
 
@@ -141,12 +150,13 @@ bool keeps_out(const Reservation& own, const Reservation& other) {
 }
 
 bool meet(const Reservation& made, const Reservation& other, TimeS now) {
-  return !is_distant_maintenance(made, other, now) && any_meet(series_of(made, now), series_of(other, now));
+  return !is_distant_maintenance(made, other, now) &&
+         any_meet(series_of(made, now), series_of(other, now), clock_change_s(made, other));
 }
 
 bool ever_meet(const Reservation& made, const Reservation& other, TimeS now) {
   if (is_distant_maintenance(made, other, now)) return false;
-  return any_meet(all_occurrences(made, now), all_occurrences(other, now));
+  return any_meet(all_occurrences(made, now), all_occurrences(other, now), clock_change_s(made, other));
 }
 
 bool clash(const Reservation& made, const Reservation& other, TimeS now) {
@@ -215,6 +225,7 @@ void fields(codec::Archive& ar, Reservation& r) {
   ar("previous_end", r.previous_end, codec::since(17));
   ar("changed_at", r.changed_at, codec::since(17));
   ar("scripts", r.scripts, codec::since(17));
+  ar("utc_offset_s", codec::present_bool(r.utc_offset_s), codec::since(19));
 }
 
 }  // namespace flurm::model

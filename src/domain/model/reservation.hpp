@@ -2,6 +2,7 @@
 // The rules are those of slurm 22.05 src/slurmctld/reservation.c.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -76,6 +77,7 @@ struct Reservation {
   TimeS previous_end;                   // of the last occurrence, whose jobs may still be running
   TimeS changed_at;                     // the last change since `start` that matters to accounting
   ScriptsRun scripts = ScriptsRun::untracked;
+  std::optional<std::int32_t> utc_offset_s{};  // of the local time at `start`; unknown in formats before 19
 
   bool operator==(const Reservation&) const = default;
 

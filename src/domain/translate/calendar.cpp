@@ -43,7 +43,12 @@ bool move_to_next_occurrence(model::Reservation& r, TimeS now, TimeZone zone) {
   r.idle_since = {};
   shift(r.start, days, hours, zone);
   shift(r.end, days, hours, zone);
+  note_utc_offset(r, now, zone);
   return true;
+}
+
+void note_utc_offset(model::Reservation& r, TimeS now, TimeZone zone) {
+  r.utc_offset_s = static_cast<std::int32_t>(zone.split(r.period(now).start).tm_gmtoff);
 }
 
 TimeS last_usage_reset(const conf::Config& config, TimeS boot_time, TimeS now, TimeZone zone) {

@@ -277,6 +277,7 @@ Result<Reservation> new_reservation(const state::ClusterState& state, UpdateRese
   r.name = asked.name.value_or("");
   r.flags = asked.flags == kNoVal64 ? 0 : asked.flags & kCreateFlags;
   FLURM_TRY_VOID(take_times(asked, now, r));
+  if (!r.has(flag::time_float)) note_utc_offset(r, now, kLocalZone);
   r.partition = asked.partition.value_or("");
   FLURM_TRY_VOID(check_new(state, asked, r));
   if (asked.accounts) FLURM_TRY_VOID(set_accounts(r, *asked.accounts));
@@ -461,6 +462,8 @@ Result<Reservation> changed_reservation(const state::ClusterState& state, Update
   if (asked.max_start_delay != kNoVal32) r.max_start_delay_s = asked.max_start_delay;
   if (asked.purge_comp_time != kNoVal32) r.purge_after_s = asked.purge_comp_time;
   if (asked.partition) {
+    if (asked.partition->empty() && !r.partition.empty())
+      return fail(Errc::invalid_partition_name, "the partition of a reservation cannot be removed");
     if (!asked.partition->empty() && !state.partition(*asked.partition))
       return fail(Errc::invalid_partition_name, "unknown partition {}", *asked.partition);
     r.partition = *asked.partition;
@@ -479,6 +482,7 @@ Result<Reservation> changed_reservation(const state::ClusterState& state, Update
   if (r.users.empty() && r.groups.empty() && r.accounts.empty() && r.qos.empty() && r.allowed_partitions.empty())
     return fail(Errc::reservation_empty);
   FLURM_TRY_VOID(change_times(asked, now, r));
+  if (!r.has(flag::time_float)) note_utc_offset(r, now, kLocalZone);
   FLURM_TRY_VOID(change_nodes(state, asked, now, r));
   FLURM_TRY_VOID(check_obstacle(state, r, old, now));
   FLURM_TRY_VOID(check_associations(state, r, people));

@@ -81,6 +81,7 @@ class Chooser {
     made.start = wish_.start;
     made.end = wish_.end;
     made.flags = wish_.flags;
+    made.utc_offset_s = wish_.utc_offset_s;
     for (const auto& other : view_.reservations) {
       if (other->name == wish_.replaces || other->has(ignored) || !model::ever_meet(made, *other, now_)) continue;
       for (const model::ReservedNode& node : other->nodes) {
@@ -338,7 +339,9 @@ Wish wish_of(const model::Reservation& r) {
           .among = {},
           .apart_from = {},
           .kept = {},
-          .replaces = {}};
+          .replaces = {},
+          .gres = {},
+          .utc_offset_s = r.utc_offset_s};
 }
 
 Result<ReservedNodes> choose_reserved(const View& view, const Wish& wish, TimeS now) {
@@ -350,7 +353,9 @@ ReservedNodes exchanged(const View& view, const Cluster& cluster, const model::R
   if (r.nodes.empty() || r.has(flag::spec_nodes | flag::static_nodes | flag::maint | flag::gres) ||
       (!r.whole_nodes && r.nodes.size() > 1))
     return r.nodes;
+  const model::Partition* partition = r.partition.empty() ? nullptr : cluster.partition_named(r.partition);
   const auto good = [&](const model::ReservedNode& reserved) {
+    if (partition && !std::ranges::binary_search(partition->nodes, reserved.node)) return false;
     const model::Node* node = view.nodes.find(reserved.node);
     if (!node || node->removed || !node->usable()) return false;
     return !r.has(flag::replace) || (node->jobs.empty() && node->completing_jobs.empty());

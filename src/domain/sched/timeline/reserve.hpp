@@ -20,6 +20,7 @@ struct Wish {
   std::vector<model::NodeId> kept;                      // it has these already: features are counted with them
   std::string replaces;  // this reservation is in nobody's way: it is to become the new one
   std::vector<model::GresCount> gres;  // in all, or with resv_flag::tres_per_node on each node
+  std::optional<std::int32_t> utc_offset_s{};  // at `start`
 };
 
 /// What a reservation says about the nodes that it wants, but for their counts.
