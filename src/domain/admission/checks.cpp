@@ -242,6 +242,7 @@ enum class OnUpdate : std::uint8_t {
   if_moved_under_limits,
   if_reservation_named,
   if_dependency_named,
+  if_label_named,
 };
 
 struct CheckStep {
@@ -255,7 +256,7 @@ constexpr auto kSteps = std::to_array<CheckStep>({
     {&Checker::check_mail_user, OnUpdate::always},
     {&Checker::check_extra_constraints, OnUpdate::always},
     {&Checker::find_association, OnUpdate::if_charged_anew},
-    {&Checker::derive_mcs_label, OnUpdate::never},
+    {&Checker::derive_mcs_label, OnUpdate::if_label_named},
     {&Checker::enter_partitions, OnUpdate::if_moved},
     {&Checker::derive_from_partition, OnUpdate::never},
     {&Checker::check_partition_times, OnUpdate::if_moved_under_limits},
@@ -300,6 +301,8 @@ bool takes_step(OnUpdate rule, const CheckContext& context, const state::UpdateJ
       return update.reservation.has_value();
     case OnUpdate::if_dependency_named:
       return update.dependency_text.has_value();
+    case OnUpdate::if_label_named:
+      return update.mcs_label.has_value();
   }
   return true;
 }

@@ -9,6 +9,7 @@
 
 #include "admission/checks.hpp"
 #include "admission/job_options.hpp"
+#include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "conf/values.hpp"
 #include "model/client_rules.hpp"
@@ -67,6 +68,30 @@ void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Con
   request.wait4switch = std::min(desc.wait4switch, config.sched_params.max_switch_wait);
 }
 
+/// Blocks give a job the least of a range of node counts. TopoMaxSizeUnroll makes it a list, of which the largest
+/// count that fits is taken. Source: slurm 26.05 src/slurmctld/job_mgr.c _unroll_min_max_node().
+Result<void> unroll_node_range(model::JobRequest& request, const conf::Config& config,
+                               const model::Settings& settings) {
+  const bool has_blocks =
+      !settings.topologies.empty() && settings.topologies.front().kind == model::Topology::Kind::block;
+  if (config.topology_param.max_size_unroll < 0 || !has_blocks || !request.node_counts.empty()) return {};
+  if (request.max_nodes <= request.min_nodes || request.max_nodes == kNoVal32) return {};
+  constexpr std::int32_t kCountsMax = 256;  // the scheduler may try each
+  const auto counts_max = static_cast<std::uint32_t>(std::min(config.topology_param.max_size_unroll, kCountsMax));
+  if (request.max_nodes - request.min_nodes >= counts_max || request.max_nodes > model::kListedNodeCountMax)
+    return fail(Errc::invalid_node_count, "--nodes: TopoMaxSizeUnroll allows a range of {} counts", counts_max);
+  request.node_counts = fmt::format("{}-{}", request.min_nodes, request.max_nodes);
+  return {};
+}
+
+/// An arbitrary distribution names the node of each task.
+Result<void> check_listed_tasks(const model::JobRequest& request) {
+  if (!model::lists_nodes_of_tasks(request) || request.num_tasks == kNoVal32) return {};
+  const auto listed = count_hosts(request.req_nodes.str());
+  if (!listed || *listed == request.num_tasks) return {};
+  return fail(Errc::bad_task_count, "--distribution=arbitrary lists {} nodes for {} tasks", *listed, request.num_tasks);
+}
+
 /// Controllers of older formats do not apply these defaults when they place a job.
 void store_gpu_defaults(model::JobRequest& request, const model::Partition& partition, const conf::Config& config) {
   const auto [cpus, mib] =
@@ -122,6 +147,8 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   if (model::follows(request, model::ClientRule::shows_script_path) && !desc.argv.empty())
     request.command = desc.argv.front();
   FLURM_TRY_VOID(normalize_nodes(request, desc));
+  FLURM_TRY_VOID(unroll_node_range(request, config, state.settings));
+  FLURM_TRY_VOID(check_listed_tasks(request));
   normalize_cpus(request);
   if (!request.node_counts.empty() && state.format < state::kHasNodeCountLists)
     return fail(Errc::einval, "--nodes: a list of node counts needs all controllers to be upgraded");

@@ -90,6 +90,7 @@ state::UpdateJobs requested_changes(const state::ClusterState& state, const conf
   if (c.pn_min_memory == model::kMemoryPerCpu) c.pn_min_memory = 0;  // none for each CPU is none at all
   if (c.wait4switch) c.wait4switch = std::min(*c.wait4switch, state.settings.switch_wait_max_s);
   c.reset_accrue_time = (desc.bitflags & kResetAccrueTime) != 0;
+  if (c.tres_per_node == "gres:0" || c.tres_per_node == "gres/0") c.tres_per_node = "";  // Gres=0
   if (c.account) c.account = conf::lower(*c.account);
   if (c.licenses) c.licenses = state::with_license_servers(state, *c.licenses);
   if (!state.settings.accounting) {  // nobody knows accounts and QOS then
@@ -133,7 +134,8 @@ Result<void> validate_update(const CheckContext& context, const wire::JobDesc& d
     if (!named.empty()) after.partitions = named;
     FLURM_TRY_VOID(check_updated(context, update, before, after));
     if (after.has_started) continue;
-    if (!named.empty()) named = std::move(after.partitions);  // all get the same list
+    if (!named.empty()) named = std::move(after.partitions);                 // all get the same list
+    if (update.mcs_label) update.mcs_label = after.request.mcs_label.str();  // an empty one becomes the default
     if (update.dependency_text) update.dependencies = std::move(after.dependencies);
   }
 

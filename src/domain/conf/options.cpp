@@ -66,9 +66,13 @@ constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
 };
 template <>
 constexpr Option<PreemptOptions> kOptions<PreemptOptions>[] = {
-    {"min_exempt_priority", &PreemptOptions::min_exempt_priority}, {"reorder_count", &PreemptOptions::reorder_count},
-    {"send_user_signal", &PreemptOptions::send_user_signal},       {"strict_order", &PreemptOptions::strict_order},
+    {"min_exempt_priority", &PreemptOptions::min_exempt_priority},
+    {"reorder_count", &PreemptOptions::reorder_count},
+    {"send_user_signal", &PreemptOptions::send_user_signal},
+    {"strict_order", &PreemptOptions::strict_order},
     {"youngest_first", &PreemptOptions::youngest_first},
+    {"reclaim_licenses", &PreemptOptions::reclaim_licenses},
+    {"suspend_grace_time", &PreemptOptions::suspend_grace_time, 0, 0xffff},
 };
 template <>
 constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
@@ -134,6 +138,7 @@ constexpr Option<TopologyOptions> kOptions<TopologyOptions>[] = {
     {"Dragonfly", &TopologyOptions::dragonfly},
     {"BlockAsNodeRank", &TopologyOptions::block_as_node_rank},
     {"SwitchAsNodeRank", &TopologyOptions::switch_as_node_rank},
+    {"TopoMaxSizeUnroll", &TopologyOptions::max_size_unroll},
     {"TopoOptional", &TopologyOptions::optional},
 };
 template <>

@@ -50,6 +50,8 @@ struct PreemptOptions {
   bool send_user_signal = false, strict_order = false, youngest_first = false;
   std::optional<std::uint32_t> reorder_count;
   std::uint32_t min_exempt_priority = kInfinite32;
+  bool reclaim_licenses = false;
+  std::uint32_t suspend_grace_time = 2;  ///< seconds between SIGTSTP and SIGSTOP
 };
 struct ControllerOptions {
   bool allow_user_triggers = false, disable_triggers = false, enable_configless = false,
@@ -87,6 +89,7 @@ struct CommunicationOptions {
 struct TopologyOptions {
   bool no_in_addr_any = false, no_ctld_in_addr_any = false, optional = false;
   bool dragonfly = false, block_as_node_rank = false, switch_as_node_rank = false;
+  std::int32_t max_size_unroll = -1;  ///< negative: a range of node counts is not tried count by count
 };
 struct JobAccountingOptions {
   bool no_file_cache = false, no_shared = false, over_memory_kill = false, use_pss = false;

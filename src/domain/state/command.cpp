@@ -165,6 +165,7 @@ void fields(codec::Archive& ar, UpdateJobs& c) {
   ar("sibling_update", codec::bytes(c.sibling_update));
   ar("sibling_request_before", codec::bytes(c.sibling_request_before));
   ar("origin_message", c.origin_message);
+  ar("mcs_label", codec::present_bool(c.mcs_label), codec::since(19));
 }
 
 void fields(codec::Archive& ar, RequeueJobs& c) {

@@ -8,6 +8,7 @@
 #include "model/licenses.hpp"
 #include "state/command.hpp"
 #include "state/command_table.hpp"
+#include "state/placement_rules.hpp"
 
 namespace flurm::state {
 namespace {
@@ -49,6 +50,7 @@ std::uint16_t format_of_fields(const Command& command) {
     if (reboot->force) return kUpdatesNodesAsSlurm;
     if (!reboot->power_action.empty()) return kChangesFeatures;
   }
+  if (const auto* update = std::get_if<UpdateJobs>(&command); update && update->mcs_label) return kUpdatesMcsLabels;
   if (const auto* cancel = std::get_if<CancelJobs>(&command); cancel && !cancel->admin_comment.empty())
     return kHonorsKillFlags;
   if (const auto* put = std::get_if<PutBooks>(&command); put && !put->qos_raw_usage.empty()) return kAdjustsUsage;

@@ -103,8 +103,7 @@ class CurrentRequests(unittest.TestCase):
     @only_flurm
     def test_an_update_that_is_not_implemented(self):
         job = self.submit("-H")
-        for change in ("mcslabel=x", "numnodes=1,2"):
-            self.assertIn("not supported", self.site.refused("scontrol", "update", "job", job, change))
+        self.assertIn("not supported", self.site.refused("scontrol", "update", "job", job, "numnodes=1,2"))
 
     @since("25.11")
     def test_show_resources(self):

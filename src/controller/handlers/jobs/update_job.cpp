@@ -32,8 +32,7 @@ bool names_tres(const std::optional<std::string>& text) {
 
 /// What Slurm does not take, whatever the job: things that are not there.
 Errc unavailable(const Controller& c, const wire::JobDesc& desc) {
-  if (desc.burst_buffer || desc.mcs_label || desc.job_size_str || desc.ntasks_per_socket != kNoVal16)
-    return Errc::not_supported;
+  if (desc.burst_buffer || desc.job_size_str || desc.ntasks_per_socket != kNoVal16) return Errc::not_supported;
   if ((desc.clusters || desc.cluster_features) && c.replica.federation().self == 0) return Errc::error;
   if (desc.core_spec != kNoVal16 && !c.config->allow_spec_resources_usage) return Errc::access_denied;
   return Errc::success;

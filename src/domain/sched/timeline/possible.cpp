@@ -19,7 +19,9 @@ Result<void> check_names(const model::JobRequest& r, const Cluster& cluster, con
                   required.count(), r.max_nodes);
     if (!r.exc_nodes.empty()) {
       FLURM_TRY(const Bitmap excluded, cluster.nodes_of(r.exc_nodes));
-      if (excluded.intersects(required)) return fail(Errc::invalid_node_name, "--nodelist and --exclude overlap");
+      // A list that is longer than the node count only offers a choice, which --exclude narrows.
+      if (!r.any_of_nodes && excluded.intersects(required))
+        return fail(Errc::invalid_node_name, "--nodelist and --exclude overlap");
     }
   }
   if (!r.features.empty()) {

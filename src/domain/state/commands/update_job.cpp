@@ -16,6 +16,7 @@
 #include "state/federation.hpp"
 #include "state/format.hpp"
 #include "state/job_history_rules.hpp"
+#include "state/placement_rules.hpp"
 #include "state/priority.hpp"
 #include "state/reservations.hpp"
 #include "state/resize.hpp"
@@ -264,6 +265,26 @@ std::uint8_t overrides_after(std::uint8_t before, const UpdateJobs& c) {
   return static_cast<std::uint8_t>((resizes ? before & bit::time : before) & ~time);
 }
 
+/// --cpus-per-gpu times the GPUs.
+std::uint32_t cpus_of_devices(const JobRequest& r, const model::Settings& settings) {
+  std::uint64_t cpus = 0;
+  if (const auto all = model::gres_requests(r, settings.gres_types))
+    for (const model::GresRequest& gres : *all)
+      cpus +=
+          model::count32(gres.cpus_each, gres.per_job != 0 ? gres.per_job : model::count32(gres.per_node, r.min_nodes));
+  return model::count32(cpus, 1);
+}
+
+/// A CPU count that followed from the GPUs is derived again, so that it can also fall.
+void follow_cpus_of_devices(const JobRequest& before, JobRequest& r, const model::Settings& settings) {
+  if (before.min_cpus != cpus_of_devices(before, settings)) return;
+  const std::uint32_t tasks = r.num_tasks == kNoVal32 || r.overcommit ? r.min_nodes : r.num_tasks;
+  const std::uint32_t of_tasks = model::count32(tasks, r.cpus_per_task == kNoVal16 ? 1 : r.cpus_per_task);
+  const std::uint32_t of_nodes = model::count32(r.min_nodes, r.pn_min_cpus == kNoVal16 ? 1 : r.pn_min_cpus);
+  r.min_cpus = std::max({cpus_of_devices(r, settings), of_tasks, of_nodes, 1U});
+  r.max_cpus = std::max(r.max_cpus, r.min_cpus);
+}
+
 /// All records of an array get the same dependencies. The search for a circle may take the whole queue, and is made once.
 class Circles {
  public:
@@ -340,6 +361,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     request->bitflags |= model::job_bit::use_min_nodes;
   if (changes_tres(c))
     if (auto settled = model::settle_gres(*request, state.settings); !settled) return settled.error().code;
+  if (state.format >= kUpdatesCpusOfGres && changes_tres(c) && !c.min_cpus)
+    follow_cpus_of_devices(*job.request, *request, state.settings);
   const Job before = job;
   if (const Errc code = change_charged_to(state, job, *request, c); code != Errc::success) return code;
   const std::uint32_t old_nice = job.request->nice;
