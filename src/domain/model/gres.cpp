@@ -180,6 +180,8 @@ std::vector<GresPool> gres_pools(std::string_view kinds, std::string_view config
     }
     if (!reported.empty()) pool.count = std::min(pool.count, found);
     add_devices(pool, reported, cores);
+    // As in Slurm, a kind that has no plugin is only counted. GPUs may just not have been reported yet.
+    if (pool.devices == 0 && !pool.shared && kind != "gpu" && kind != "nic") pool.count_only = true;
   }
   return out;
 }

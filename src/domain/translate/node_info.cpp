@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/lines.hpp"
 #include "model/job_defaults.hpp"
 #include "model/restricted_cores.hpp"
@@ -47,7 +48,8 @@ void set_gres(const state::ClusterState& state, const model::Node& node, std::ui
   }
   const std::vector<model::GresUse> use = gres_use(state, node, pools);
   for (std::size_t i = 0; i < pools.size(); ++i)
-    info.gres_used += (i == 0 ? "" : ",") + model::gres_used_text(pools[i], use[i], client_version);
+    if (pools[i].count != 0 || use[i].count != 0 || client_version < wire::v24_05)
+      info.gres_used += (info.gres_used.empty() ? "" : ",") + model::gres_used_text(pools[i], use[i], client_version);
   for (std::string_view counted : conf::split_list(state.settings.counted_gres)) {
     const std::string name(counted);
     std::uint64_t used = 0;

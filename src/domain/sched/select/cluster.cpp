@@ -15,6 +15,17 @@
 namespace flurm::sched {
 namespace {
 
+/// The configuration names a type of device that the node's last report does not have.
+bool lacks_configured_type(const model::Node& node) {
+  if (node.gres_reported.empty()) return false;
+  return std::ranges::any_of(model::parse_node_gres(node.config.gres), [&](const model::GresCount& each) {
+    if (each.type.empty() || each.count == 0) return false;
+    const auto is_device = [&](const model::GresRecord& r) { return r.name == each.name && r.flags & gres_flag::has_file; };
+    const auto has_type = [&](const model::GresRecord& r) { return r.name == each.name && r.type == each.type; };
+    return std::ranges::any_of(node.gres_reported, is_device) && std::ranges::none_of(node.gres_reported, has_type);
+  });
+}
+
 NodeInfo make_info(const model::Node& node, std::string_view gres_types) {
   const model::NodeConfig& config = node.config;
   NodeInfo info;
@@ -29,9 +40,10 @@ NodeInfo make_info(const model::Node& node, std::string_view gres_types) {
   info.memory_mib = config.real_memory - std::min(config.real_memory, config.mem_spec_limit);
   info.tmp_disk_mib = config.tmp_disk;
   info.weight = config.weight;
-  info.usable = node.usable();
-  if (!config.gres.empty())
-    info.gres = model::gres_pools(gres_types, config.gres, node.gres_reported, node.core_count());
+  info.has_outdated_gres = lacks_configured_type(node);
+  info.usable = node.usable() && !info.has_outdated_gres;
+  const auto reported = std::span(node.gres_reported).first(info.has_outdated_gres ? 0 : node.gres_reported.size());
+  if (!config.gres.empty()) info.gres = model::gres_pools(gres_types, config.gres, reported, node.core_count());
   return info;
 }
 

@@ -34,6 +34,7 @@ struct NodeInfo {
   std::uint64_t real_memory_mib = 0;
   std::uint32_t tmp_disk_mib = 0, weight = 1;
   bool usable = false;
+  bool has_outdated_gres = false;  // jobs can wait for the configured types, but start only after a new registration
   bool may_boot = true;  // for other features
   std::vector<model::GresPool> gres;
   std::uint16_t cores_per_gpu = 0;  // RestrictedCoresPerGPU

@@ -132,7 +132,7 @@ bool Inventory::same_cluster(const View& view) {
     }
     same_weights = same_weights && wake_cost(*before) == wake_cost(*after);
     if (const NodeIndex node = cluster_->index_of(after->id);
-        node != kNoNode && after->usable() != usable_.test(node)) {
+        node != kNoNode && !cluster_->node(node).has_outdated_gres && after->usable() != usable_.test(node)) {
       if (after->usable())
         usable_.set(node);
       else
