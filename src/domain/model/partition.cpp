@@ -102,6 +102,7 @@ void fields(codec::Archive& ar, PreemptRule& r) {
   ar("time_slice_s", r.time_slice_s);
   ar("min_exempt_priority", r.min_exempt_priority, codec::since(15));
   ar("priority_flag", r.priority_flag, codec::since(15));
+  ar("reclaims_licenses", r.reclaims_licenses, codec::since(19));
 }
 
 void fields(codec::Archive& ar, PowerExceptions& e) {

@@ -81,6 +81,7 @@ struct PreemptRule {
   std::uint16_t time_slice_s = 30;   // SchedulerTimeSlice, of jobs that take turns
   std::uint32_t min_exempt_priority = kInfinite32;  // jobs above it are never preempted
   std::uint16_t priority_flag = 0;                  // preempt_mode::priority, or 0 in formats that ignore that flag
+  bool reclaims_licenses = false;                   // jobs are preempted for their licenses too
   bool enabled() const { return by != By::nothing && mode != preempt_mode::off; }
   bool gang() const { return mode & preempt_mode::gang; }
   bool operator==(const PreemptRule&) const = default;

@@ -5,8 +5,10 @@
 #include <bit>
 
 #include "acct/limit_reason.hpp"
+#include "acct/preemption.hpp"
 #include "base/crash_context.hpp"
 #include "sched/select/topology.hpp"
+#include "sched/timeline/reserve.hpp"
 
 namespace flurm::sched {
 
@@ -36,6 +38,49 @@ void prefer_nodes(Placer& placer, const Shape& shape, std::uint32_t user, const 
   }
 }
 
+/// The reservations, and one more for the nodes that each with REPLACE or REPLACE_DOWN is about to get. The leader
+/// exchanges nodes only every few seconds, and on a busy cluster jobs would always be first.
+std::vector<std::shared_ptr<const model::Reservation>> with_replacements(const View& view, const Inventory& inventory,
+                                                                         TimeS now) {
+  auto all = inventory.reservations();
+  for (const auto& each : inventory.reservations()) {
+    if (!each->has(model::resv_flag::replace | model::resv_flag::replace_down) || !each->active(now)) continue;
+    auto coming = std::make_shared<model::Reservation>();
+    coming->start = each->start;
+    coming->end = each->end;
+    coming->nodes = exchanged(view, inventory.cluster(), *each, now);
+    std::erase_if(coming->nodes, [&](const model::ReservedNode& node) { return each->find(node.node) != nullptr; });
+    if (!coming->nodes.empty()) all.push_back(std::move(coming));
+  }
+  return all;
+}
+
+/// Those of jobs that would be suspended, but are within their PreemptExemptTime. Empty if there are none.
+/// Source: slurm 26.05 src/plugins/select/cons_tres/job_test.c _add_exempt_cores().
+std::vector<Word> exempt_cores(const View& view, const Inventory& inventory, TimeS now) {
+  const model::PreemptRule& rule = view.settings.preempt;
+  std::vector<Word> cores;
+  if (!rule.gang() || rule.by != model::PreemptRule::By::partition) return cores;
+  static const acct::Books kNoBooks;
+  const acct::Books& books = view.books ? *view.books : kNoBooks;
+  const Cluster& cluster = inventory.cluster();
+  inventory.for_each_held([&](JobId id, const Holding& holding) {
+    if (holding.partition >= cluster.partitions().size()) return;
+    const model::Partition& partition = *cluster.partitions()[holding.partition].config;
+    const model::Job& job = *view.active.find(id.v);
+    if (!job.state.running() || acct::preemptable_from(rule, books, job, partition) <= std::max(now, job.start_time) ||
+        acct::preempt_mode_of(rule, books, job, partition) != model::preempt_mode::suspend)
+      return;
+    cores.resize(cluster.size() * cluster.words());
+    for (const Share& share : holding.shares) {
+      const ConstCores held(share.cores);
+      for (std::size_t w = 0; w < std::min(held.size(), cluster.words()); ++w)
+        cores[share.node * cluster.words() + w] |= held[w];
+    }
+  });
+  return cores;
+}
+
 }  // namespace
 
 Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer,
@@ -47,7 +92,8 @@ Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Que
       placer_(placer),
       limits_(limits),
       now_(now),
-      reservations_(inventory.reservations(), cluster_, now),
+      all_reservations_(with_replacements(view, inventory, now)),
+      reservations_(all_reservations_, cluster_, now),
       usage_(usage),
       licenses_(inventory.licenses()),
       assoc_limits_(std::move(assoc_limits)),
@@ -60,6 +106,7 @@ Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Que
       answers_(queue.jobs().size()) {
   licenses_.take(assoc_limits_.license_deficits());
   placer_.watch(usage_);
+  placer_.protect(exempt_cores(view, inventory, now));
   for (const std::string& name : limits.closed_partitions)
     if (const std::size_t index = cluster_.partition_index(name); index < stopped_.size())
       stopped_[index] = blocked_[index] = true;
@@ -149,7 +196,7 @@ void Pass::find_nodes(const QueueEntry& entry) {
     held_back_.add(entry);
     if (blocks_nothing(entry)) return;
     if (entry.reservation != kNoReservation)
-      full_[entry.reservation] = true;
+      block_reservation(entry);
     else
       block(entry.partition);
     return;
@@ -302,7 +349,10 @@ void Pass::start_tasks(const QueueEntry& entry) {
   do {
     if (!array_has_room(job) && answers_[entry.job].makes_way) return;  // its first task waits for preempted jobs
     if (!array_has_room(job)) return answer(entry.job, JobReason::array_task_limit);
-    if (!has_licenses(entry)) return wait_for_licenses(entry);
+    if (!has_licenses(entry)) {
+      if (!answers_[entry.job].makes_way && reclaim_licenses(entry, many ? left.first() : kNoVal32)) return;
+      return wait_for_licenses(entry);
+    }
     if (const JobReason limit = assoc_limits_.before(job, entry.partition); limit != JobReason::none)
       return stop(entry, limit);
     Holding holding;
@@ -448,10 +498,10 @@ void Pass::hold_back(const QueueEntry& entry, Outcome outcome) {
   if (shape.required.size() != 0 && shape.required.count() >= shape.demand.min_nodes) {
     // Jobs further down may not take the nodes it waits for, but need not wait with it; where there is backfill, that
     // sees to it that they do not delay it by taking other nodes that it needs too.
-    available_.and_not(shape.required);
+    withhold(shape.required);
     if (outcome == Outcome::busy && has_backfill()) defer_to_backfill(entry.partition);
   } else if (outcome == Outcome::busy && apart) {
-    full_[entry.reservation] = true;
+    block_reservation(entry);
   } else if (outcome == Outcome::busy) {
     block(entry.partition);
   }
@@ -459,7 +509,23 @@ void Pass::hold_back(const QueueEntry& entry, Outcome outcome) {
 
 void Pass::block(std::size_t partition) {
   blocked_[partition] = true;
-  available_.and_not(cluster_.partitions()[partition].nodes);
+  withhold(cluster_.partitions()[partition].nodes);
+}
+
+void Pass::block_reservation(const QueueEntry& entry) {
+  full_[entry.reservation] = true;
+  const model::Reservation& own = reservations_.config(entry.reservation);
+  const bool uses_other_nodes = own.has(model::resv_flag::flex | model::resv_flag::any_nodes);
+  if (!uses_other_nodes || job_of(entry).request->reservation.empty()) return;
+  if (has_backfill())
+    defer_to_backfill(entry.partition);
+  else
+    blocked_[entry.partition] = true;
+}
+
+void Pass::withhold(const Bitmap& nodes) {
+  available_.and_not(nodes);
+  for (auto& [job, awaited] : awaited_) awaited.and_not(nodes);
 }
 
 void Pass::defer_to_backfill(std::size_t partition) {

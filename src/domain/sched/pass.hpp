@@ -116,6 +116,8 @@ class Pass {
   bool plans_licenses(const QueueEntry& entry) const {
     return limits_.options.bf_licenses && has_backfill() && !entry.shape->licenses.empty();
   }
+  /// PreemptParameters=reclaim_licenses. Returns whether jobs make way for it.
+  bool reclaim_licenses(const QueueEntry& entry, std::uint32_t task);
   void wait_for_licenses(const QueueEntry& entry);
   /// The first of the job's alternatives to be free for that long, and when.
   std::pair<TimeS, model::Licenses> earliest_licenses(const QueueEntry& entry, TimeS from,
@@ -139,6 +141,10 @@ class Pass {
   void start(const QueueEntry& entry, std::uint32_t task, Holding holding, std::uint32_t minutes = kNoVal32);
   void hold_back(const QueueEntry& entry, Outcome outcome);
   void block(std::size_t partition);
+  /// A job that may also use unreserved nodes must not be delayed on those.
+  void block_reservation(const QueueEntry& entry);
+  /// From all jobs further down, also in the next partition of an allocation that waited for them first.
+  void withhold(const Bitmap& nodes);
   /// Jobs that share nodes with the partition start only through backfill from here on.
   void defer_to_backfill(std::size_t partition);
   bool is_deferred(const QueueEntry& entry) const;
@@ -188,6 +194,7 @@ class Pass {
   const Limits& limits_;
   TimeS now_;
 
+  std::vector<std::shared_ptr<const model::Reservation>> all_reservations_;  // the view's, then their replacements
   Reservations reservations_;
   Usage& usage_;
   LicensePool licenses_;

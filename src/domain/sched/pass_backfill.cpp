@@ -98,6 +98,8 @@ Pass::Spent Pass::plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance
       start(entry, task, std::move(slot->holding), minutes);
     else if (answer.planned == 0)
       answer_planned(entry.job, forecast_of(entry, slot->start + allowance.backlog_s, slot->holding));
+    if (!starts() && plans_licenses(entry) && answer.reason == JobReason::priority && !has_licenses(entry))
+      answer.reason = JobReason::licenses;  // they are free, but planned for a job further up
     if (many) left.erase(task);
     if (left.empty()) answer.started = starts() && !answer.makes_way;
     if (left.empty() || (!starts() && spent.plans == allowance.plans)) break;

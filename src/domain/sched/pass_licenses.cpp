@@ -26,6 +26,34 @@ model::Licenses Pass::take_licenses(const QueueEntry& entry, LicensePool& pool) 
   return taken;
 }
 
+bool Pass::reclaim_licenses(const QueueEntry& entry, std::uint32_t task) {
+  const model::Job& job = job_of(entry);
+  if (!preemption_ || !view_.settings.preempt.reclaims_licenses || !preemption_->may_help(entry, job)) return false;
+  if (careful_[entry.partition] && entry.reservation == kNoReservation) return false;
+  if (!model::license_alternatives(job.request->licenses).empty()) return false;
+  const Shape& shape = shape_of(entry);
+  const ReservationAccess access = access_for(entry, shape);
+  constexpr std::int64_t kForLicenses = -1;  // in the place of a planned time
+  const WayKey key{&shape, access.key, job.request->user_id, job.qos, kForLicenses};
+  if (no_way_.contains(key)) return false;
+  const TimeS until = now_ + duration_s(job.time_limit, &partition_of(entry));
+  model::Licenses missing;
+  for (const auto& [name, count] : shape.licenses) {
+    const std::uint64_t kept = reservations_.licenses_kept(claim_of(entry, shape), name, now_, until);
+    const std::int64_t lack = static_cast<std::int64_t>(count + kept) - licenses_.available(name);
+    if (lack > 0) missing[name] = static_cast<std::uint64_t>(lack);
+  }
+  if (missing.empty()) return false;
+  auto way = preemption_->reclaim(entry, job, std::move(missing), [&](const Usage& usage, Holding& holding) {
+    return fits_beside(entry, shape, access, usage, available_, holding);
+  });
+  if (!way) no_way_.insert(key);
+  if (!way || over_limit(entry, way->holding) != model::JobReason::none) return false;
+  make_way(entry, task, std::move(*way));
+  answer(entry.job, model::JobReason::licenses);
+  return true;
+}
+
 void Pass::wait_for_licenses(const QueueEntry& entry) {
   answer(entry.job, model::JobReason::licenses);
   if (!plans_licenses(entry) || blocks_nothing(entry)) return;
@@ -36,9 +64,18 @@ void Pass::wait_for_licenses(const QueueEntry& entry) {
 std::pair<TimeS, model::Licenses> Pass::earliest_licenses(const QueueEntry& entry, TimeS from,
                                                           std::int64_t duration_s) const {
   std::pair<TimeS, model::Licenses> best{kNever, {}};
+  const Claim claim = claim_of(entry, *entry.shape);
+  // Licenses of advance reservations are wanted too, for as long as the job would meet them.
   const auto test = [&](const model::Licenses& wanted) {
-    if (const TimeS time = license_plan_.earliest(wanted, licenses_, from, duration_s); time < best.first)
-      best = {time, wanted};
+    constexpr int kRoundsMax = 100;
+    TimeS time = from;
+    for (int round = 0; round < kRoundsMax && time < best.first; ++round) {
+      model::Licenses with_kept = wanted;
+      for (auto& [name, count] : with_kept) count += reservations_.licenses_kept(claim, name, time, time + duration_s);
+      const TimeS free = license_plan_.earliest(with_kept, licenses_, time, duration_s);
+      if (free == time) best = {time, wanted};
+      time = with_kept == wanted ? free : std::min(free, reservations_.next_end(time));
+    }
   };
   const auto alternatives = model::license_alternatives(job_of(entry).request->licenses);
   if (alternatives.empty()) test(entry.shape->licenses);

@@ -84,6 +84,7 @@ model::PreemptRule preempt_rule(const conf::Config& c) {
       static_cast<std::uint16_t>(std::min<std::uint32_t>(c.preempt_params.reorder_count.value_or(count), 1000));
   rule.send_user_signal = c.preempt_params.send_user_signal || c.slurmctld_params.preempt_send_user_signal;
   rule.min_exempt_priority = c.preempt_params.min_exempt_priority;
+  rule.reclaims_licenses = c.preempt_params.reclaim_licenses;
   rule.priority_flag = model::preempt_mode::priority;
   rule.time_slice_s = c.sched_time_slice;
   return rule;

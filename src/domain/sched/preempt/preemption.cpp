@@ -272,6 +272,43 @@ std::optional<Preemption::Way> Preemption::find(const QueueEntry& entry, const m
   return way;
 }
 
+std::optional<Preemption::Way> Preemption::reclaim(const QueueEntry& entry, const model::Job& job,
+                                                   model::Licenses missing, const Fits& fits) {
+  const auto takes_from = [&](const model::Job& holder) {
+    bool helps = false;
+    if (holder.state.completing()) return helps;  // it has returned them
+    for (const auto& [name, count] : model::licenses_of(holder.licenses())) {
+      const auto found = missing.find(name);
+      if (found == missing.end() || count == 0) continue;
+      helps = true;
+      found->second -= std::min(found->second, count);
+      if (found->second == 0) missing.erase(found);
+    }
+    return helps;
+  };
+  for (const std::uint32_t id : gone_) takes_from(*view_.active.find(id));
+  Way holders;
+  const auto is_gone = [&](const model::Job* part) { return gone_.contains(part->id.v); };
+  for (const Victim& each : victims_->of(entry, job)) {
+    if (missing.empty()) break;
+    if (each.mode == model::preempt_mode::suspend || entry.priority < each.least_priority ||
+        std::ranges::any_of(each.parts, is_gone))
+      continue;
+    bool helps = false;
+    for (const model::Job* part : each.parts) helps = takes_from(*part) || helps;
+    if (helps) holders.jobs.push_back(each.parts.front()->id);
+  }
+  if (!missing.empty()) return std::nullopt;
+  Preemption trial = *this;
+  trial.take(holders);
+  std::optional<Way> way = trial.find(entry, job, fits);
+  if (!way) return std::nullopt;
+  way->at_once = false;
+  way->jobs.insert(way->jobs.end(), holders.jobs.begin(), holders.jobs.end());
+  way->free_at = free_at(entry, *way);
+  return way;
+}
+
 /// When the last one has gone that is on these nodes, as far as anybody knows.
 TimeS Preemption::free_at(const QueueEntry& entry, const Way& way) const {
   const TimeS soon{(now_.v / 60 + 1) * 60};  // so that plans stay as they are for a while

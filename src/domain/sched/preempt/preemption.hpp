@@ -11,6 +11,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "model/licenses.hpp"
 #include "model/priority.hpp"
 #include "sched/preempt/victims.hpp"
 #include "sched/queue/queue.hpp"
@@ -44,6 +45,9 @@ class Preemption {
   bool may_help(const QueueEntry& entry, const model::Job& job);
   /// Nothing when there is no way.
   std::optional<Way> find(const QueueEntry& entry, const model::Job& job, const Fits& fits);
+  /// For a job that lacks so many licenses: the jobs that must end for them, and a place once they have. Only ending
+  /// returns licenses, so no job is suspended for them.
+  std::optional<Way> reclaim(const QueueEntry& entry, const model::Job& job, model::Licenses missing, const Fits& fits);
   /// That way is taken: its jobs count as gone.
   void take(const Way& way);
 

@@ -90,8 +90,14 @@ std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::J
   std::ranges::sort(victim.nodes);
   victim.nodes.erase(std::ranges::unique(victim.nodes).begin(), victim.nodes.end());
   const Bitmap& wanted = inventory_.cluster().partitions()[entry.partition].nodes;
-  if (std::ranges::none_of(victim.nodes, [&](NodeIndex node) { return wanted.test(node); })) return std::nullopt;
+  const bool has_licenses =
+      rule.reclaims_licenses && std::ranges::any_of(victim.parts, [](auto* part) { return !part->licenses().empty(); });
+  if (!has_licenses && std::ranges::none_of(victim.nodes, [&](NodeIndex node) { return wanted.test(node); }))
+    return std::nullopt;
   victim.mode = mode_of(victim);
+  // It got the nodes on the condition that it gives them up.
+  if (victim.mode != model::preempt_mode::requeue && borrows_from(entry, running))
+    victim.mode = model::preempt_mode::cancel;
   if (victim.mode == model::preempt_mode::off) return std::nullopt;
   victim.order = acct::preempt_order(rule, *books_, running, *partition_of(running));
   return victim;

@@ -400,6 +400,7 @@ void Placer::free_cores(const Attempt& a, NodeIndex node, Taken taken, Cores fre
     case Taken::By::nobody:
       break;
   }
+  if (taken.by != Taken::By::all && !protected_.empty()) remove(protected_.data() + node * cluster_.words());
   if (barred_) remove(barred_->cores.data() + node * cluster_.words());
 }
 

@@ -57,6 +57,9 @@ class Placer {
   /// Applies until the next call; null for nothing.
   void bar(const Barred* barred) { barred_ = barred; }
 
+  /// Cores, as Cluster::all_cores(), that no job may share with their holders. Until the next call; empty for none.
+  void protect(std::vector<Word> cores) { protected_ = std::move(cores); }
+
   /// The same on `nodes`, without asking why it fails.
   bool fits(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Holding& holding);
 
@@ -151,6 +154,7 @@ class Placer {
   const Cluster& cluster_;
   const Usage *watched_ = nullptr, *also_watched_ = nullptr;
   const Barred* barred_ = nullptr;
+  std::vector<Word> protected_;
   std::array<Kept, 2> kept_;  // by Near
   /// By user too, where that matters.
   using AllKeptForOne = std::map<std::tuple<const Demand*, std::uint32_t, Taken, Near>, KeptForOne>;
