@@ -1,10 +1,14 @@
 // translate/configure_test.cpp — settings whose effect takes minutes, from the text of slurm.conf to the state.
 #include "translate/configure.hpp"
 
+#include <csignal>
+#include <set>
+
 #include "conf/slurm_conf.hpp"
 #include "gtest/gtest.h"
 #include "state/federation.hpp"
 #include "state/world.hpp"
+#include "translate/calendar.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -103,44 +107,61 @@ TEST(Configured, disable_remote_singleton) {
   }
 }
 
-// The tests that support.tsv names for these keys start from the settings, not from the text.
-TEST(Configured, priority_keys_reach_the_settings) {
-  const ConfiguredWorld w(
-      "\nPriorityType=priority/"
-      "multifactor\nPriorityDecayHalfLife=2\nPriorityUsageResetPeriod=WEEKLY\nFairShareDampeningFactor="
-      "4\nPriorityCalcPeriod=3\nPriorityMaxAge=10\nPriorityWeightAge=7\nPriorityFavorSmall=yes");
-  const model::PriorityRule& r = w.state.settings.priority;
-  EXPECT_EQ(fmt::format("{} {} {} {} {} {} {}", r.half_life_s, r.usage_reset, r.damping, r.calc_period_s, r.max_age_s,
-                        r.age, r.favor_small),
-            "120 3 4 180 600 7 true");
-  namespace flag = model::priority_flag;
-  for (const auto& [name, bit] : std::map<std::string, int>{{"ACCRUE_ALWAYS", flag::accrue_always},
-                                                            {"DEPTH_OBLIVIOUS", flag::depth_oblivious},
-                                                            {"NO_NORMAL_PART", flag::no_normal_partition},
-                                                            {"NO_NORMAL_QOS", flag::no_normal_qos},
-                                                            {"NO_NORMAL_TRES", flag::no_normal_tres},
-                                                            {"SMALL_RELATIVE_TO_TIME", flag::size_relative}})
-    EXPECT_EQ(ConfiguredWorld("\nPriorityFlags=" + name).state.settings.priority.flags & ~flag::fair_tree, bit) << name;
+TEST(Configured, usage_decays_and_is_reset) {
+  ConfiguredWorld w("\nPriorityType=priority/multifactor\nPriorityDecayHalfLife=60\nPriorityUsageResetPeriod=DAILY");
+  w.now = TimeS{1'700'006'400};  // midnight
+  w.state.qos_usage.set(1, std::make_shared<const acct::Usage>(acct::Usage{.raw = 1000}));
+  const auto usage_after = [&](std::int64_t hours) {
+    w.now = w.now + hours * 3600;
+    w.run(state::Tick{.usage_reset_due = last_usage_reset(w.config, {}, w.now, kUtcZone)});
+    return w.state.qos_usage.find(1) ? w.state.qos_usage.find(1)->raw : 0;
+  };
+  w.state.usage_counted = w.state.usage_reset = w.now;
+  EXPECT_NEAR(usage_after(1), 500, 1);
+  EXPECT_GT(usage_after(22), 0);
+  EXPECT_EQ(usage_after(2), 0);
 }
 
-TEST(Configured, scheduling_keys_reach_the_settings) {
-  const ConfiguredWorld w(
-      "\nSchedulerParameters=assoc_limit_stop,ignore_prefer_validation,requeue_on_resume_failure\nTopologyParam="
-      "TopoOptional\nAccountingStorageType=accounting_storage/"
-      "slurmdbd\nAccountingStorageEnforce=safe\nSlurmctldParameters=allow_user_triggers,disable_triggers\nMaxJobId="
-      "50000\nMaxDBDMsgs=12345\nPreemptExemptTime=2\nSchedulerTimeSlice=7\nBatchStartTimeout=33");
-  const model::Settings& s = w.state.settings;
-  EXPECT_TRUE(w.config.sched_params.assoc_limit_stop && s.ignore_prefer_validation && s.power.requeue_on_failure);
-  EXPECT_TRUE(s.topology_optional && (s.enforce & model::enforce_flag::safe) != 0);
-  EXPECT_TRUE(w.config.slurmctld_params.allow_user_triggers && w.config.slurmctld_params.disable_triggers);
-  EXPECT_EQ(fmt::format("{} {} {} {} {}", s.max_job_id, s.reports_max, s.preempt.exempt_s, s.preempt.time_slice_s,
-                        s.batch_start_timeout_s),
-            "50000 12345 120 7 33");
-  for (const char* lines :
-       {"\nPreemptParameters=youngest_first,send_user_signal",
-        "\nSchedulerParameters=preempt_youngest_first\nSlurmctldParameters=preempt_send_user_signal"}) {
-    const model::PreemptRule rule = ConfiguredWorld(lines).state.settings.preempt;
-    EXPECT_TRUE(rule.youngest_first && rule.send_user_signal) << lines;
+TEST(Configured, job_ids_wrap_at_the_maximum) {
+  ConfiguredWorld w("\nFirstJobId=10\nMaxJobId=12\nMaxJobCount=2\nMinJobAge=2");
+  std::set<std::uint32_t> ids;
+  for (int i = 0; i < 6; ++i) {
+    const JobId id = w.running();
+    ids.insert(id.v);
+    w.finish(id);
+    w.now = w.now + 60;
+    w.run(state::Tick{});
+  }
+  EXPECT_EQ(*ids.begin(), 10U);
+  EXPECT_LE(*ids.rbegin(), 12U);
+}
+
+TEST(Configured, steps_are_dropped_beyond_max_dbd_msgs) {
+  ConfiguredWorld w("\nAccountingStorageType=accounting_storage/slurmdbd\nMaxDBDMsgs=10000\nMaxJobCount=20000");
+  while (w.state.reports.size() < 10'000) w.submit();
+  w.running();
+  EXPECT_EQ(w.state.reports_dropped, 1U);
+}
+
+TEST(Configured, a_preempted_job_gets_its_own_signal) {
+  for (const std::string option :
+       {"", "PreemptParameters=send_user_signal", "SlurmctldParameters=preempt_send_user_signal"}) {
+    ConfiguredWorld w(
+        "GraceTime=60\nPartitionName=high Nodes=n1 PriorityTier=9\nPreemptType=preempt/partition_prio\n"
+        "PreemptMode=CANCEL\n" +
+        option);
+    state::SubmitJob low = w.job(), high = w.job();
+    low.request.warn_signal = SIGUSR1;
+    high.partitions = "high";
+    const JobId preempted = w.run(std::move(low)).job, preemptor = w.run(std::move(high)).job;
+    w.start(preempted);
+    w.run(state::PreemptJobs{{{preempted, preemptor, "high"}}});
+    int last_signal = 0;
+    w.state.effects.for_each([&](std::uint64_t, const state::EffectPtr& effect) {
+      if (effect->is<state::effect::SignalJob>()) last_signal = effect->as<state::effect::SignalJob>().signal;
+      return true;
+    });
+    EXPECT_EQ(last_signal, option.empty() ? SIGTERM : SIGUSR1) << option;
   }
 }
 
