@@ -301,7 +301,8 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
   }
   // The scheduler does not know these resources; they are assigned when a start is applied.
   const bool lacks_ports = found.starts_now && job.reason == model::JobReason::mpi_ports_busy;
-  if (lacks_ports || !find_imex_channel(state)) {
+  if (lacks_ports || !find_imex_channels(state) ||
+      (found.starts_now && job.reason == model::JobReason::imex_channels)) {
     found.starts_now = false;
     found.remedies.clear();
     found.obstacles.push_back(

@@ -110,6 +110,13 @@ class Effects {
   static std::vector<model::NodeId> nodes_to_signal(const state::ClusterState& state, const state::Effect& effect);
   io::Task<> signal_on_node(state::Effect effect, model::NodeId node, io::Event told);
   io::Task<Tried> signal_once(const state::Effect& effect, model::NodeId node, unsigned attempt, io::Deadline deadline);
+  // memory_reduction.cpp
+  io::Task<> reduce_memory(state::Effect effect);
+  /// Waits for the delay of --mem-update. The limit in MiB that follows from the job's use; 0: it keeps its memory.
+  io::Task<std::uint32_t> measured_memory_limit(state::Effect effect);
+  /// Tries a few times. Errors: not_supported (the node is too old, or the job or this leadership has ended).
+  io::Task<Result<rpc::Response>> ask_job_node(state::Effect effect, model::NodeId node, wire::MsgType type,
+                                               std::string body);
   // async_steps.cpp
   io::Task<> start_queued_steps(state::Effect effect);
   /// Returns whether to try again later even if none of the job's steps ends.

@@ -130,8 +130,13 @@ Errc Admission::lets_in(const model::Partition& partition, const model::JobReque
   }
   // Else it waits for another account, QOS or partition.
   if (state_.settings.enforce_part_limits == enforce_part_limits::none) return Errc::success;
-  return acct::admits(*state_.books, partition,
-                      acct::assoc_for_partition(*state_.books, partition, charged_to_.assoc, request), charged_to_.qos);
+  const acct::Books& books = *state_.books;
+  const auto assoc = acct::assoc_for_partition(books, partition, charged_to_.assoc, request);
+  for (const std::string_view name : split_names(request.qos_list))
+    if (const acct::Qos* qos = books.find_qos(std::string(name));
+        qos && acct::admits(books, partition, assoc, qos->id) == Errc::success)
+      return Errc::success;
+  return acct::admits(books, partition, assoc, charged_to_.qos);
 }
 
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c _valid_job_part(), _validate_min_mem_partition().

@@ -43,10 +43,13 @@ class Checker {
     return {};
   }
 
-  /// Every QOS of --qos=a,b must be usable, although the job gets only one of them.
+  /// Every QOS of --qos=a,b must be usable.
   Result<void> find_association() {
     const std::string partitions = partition_names(job_.partitions);
     if (request_.qos.str().contains(',')) {
+      constexpr std::size_t kQosListMax = 32;
+      if (split_names(request_.qos).size() > kQosListMax)
+        return fail(Errc::invalid_qos, "a job can request at most {} QOS", kQosListMax);
       model::JobRequest single = request_;
       for (const std::string_view qos : split_names(request_.qos)) {
         single.qos = std::string(qos);

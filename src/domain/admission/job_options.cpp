@@ -41,20 +41,19 @@ Result<void> check_job_options(const wire::JobDesc& desc, const model::JobReques
   return {};
 }
 
-std::string ignored_options_warning(const wire::JobDesc& desc) {
+std::string ignored_options_warning(const wire::JobDesc& desc, const conf::Config& config) {
   std::vector<std::string_view> ignored;
-  if (desc.mem_update_delay != kNoVal16 && desc.mem_update_delay != 0) ignored.emplace_back("--mem-update");
+  if (desc.mem_update_delay != kNoVal16 && desc.mem_update_delay != 0 &&
+      (!(config.prolog_flags & conf::kPrologContain) || config.job_acct_gather_type == "jobacct_gather/none"))
+    ignored.emplace_back("--mem-update without PrologFlags=Contain and a JobAcctGatherType");
   if (desc.power_flags != 0) ignored.emplace_back("--power");
-  if (desc.network && !desc.network->empty()) ignored.emplace_back("--network");
+  if (desc.network && !desc.network->empty() &&
+      !(*desc.network == "unique-channel-per-segment" && config.switch_type == "switch/nvidia_imex"))
+    ignored.emplace_back("--network");
   if (desc.wait_all_nodes == 0 && desc.script) ignored.emplace_back("--wait-all-nodes=0");
   if (desc.ntasks_per_board != 0 && desc.ntasks_per_board < kNoVal16) ignored.emplace_back("ntasks_per_board");
   if (desc.restart_cnt != 0 && desc.restart_cnt != kNoVal16) ignored.emplace_back("restart_cnt");
   return ignored.empty() ? "" : fmt::format("warning: not implemented, and ignored: {}", fmt::join(ignored, ", "));
-}
-
-std::string qos_list_warning(const wire::JobDesc& desc) {
-  if (!desc.qos || !desc.qos->contains(',')) return "";
-  return "warning: QOS lists are not implemented: the job gets only one QOS, that with the highest priority";
 }
 
 }  // namespace flurm::ctld

@@ -13,9 +13,6 @@ Result<void> check_job_options(const wire::JobDesc& desc, const model::JobReques
                                const model::Settings& settings);
 
 /// A warning for the user about options that have no effect; empty if there are none.
-std::string ignored_options_warning(const wire::JobDesc& desc);
-
-/// The same for --qos=a,b, in a submission or an update.
-std::string qos_list_warning(const wire::JobDesc& desc);
+std::string ignored_options_warning(const wire::JobDesc& desc, const conf::Config& config);
 
 }  // namespace flurm::ctld

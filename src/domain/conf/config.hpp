@@ -10,6 +10,7 @@
 #include "base/types.hpp"
 #include "conf/lines.hpp"
 #include "conf/options.hpp"
+#include "model/resource_hierarchy.hpp"
 
 namespace flurm::conf {
 
@@ -166,6 +167,7 @@ struct Config {
   std::vector<Line> node_defaults;          ///< NodeName=DEFAULT lines, for nodes that come later
   std::vector<PartitionDef> partitions;
   std::vector<NodeSetDef> node_sets;
+  std::vector<model::ResourceHierarchy> resources;  ///< of resources.yaml; only controllers read it
   std::vector<DownNodes> down_nodes;
   std::uint32_t hash_val = 0;  ///< of the text, as slurmd sends it
 

@@ -63,6 +63,8 @@ constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
     {"requeue_on_resume_failure", &SchedulerOptions::requeue_on_resume_failure},
     {"spec_cores_first", &SchedulerOptions::spec_cores_first},
     {"time_min_as_soft_limit", &SchedulerOptions::time_min_as_soft_limit},
+    {"whole_hetjob", &SchedulerOptions::whole_hetjob},
+    {"whole_pack", &SchedulerOptions::whole_hetjob},
 };
 template <>
 constexpr Option<PreemptOptions> kOptions<PreemptOptions>[] = {

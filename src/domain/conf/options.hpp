@@ -26,7 +26,7 @@ namespace flurm::conf {
 struct SchedulerOptions : model::BackfillOptions {
   bool assoc_limit_stop = false, disable_job_shrink = false, enable_user_top = false;
   bool ignore_prefer_validation = false, nohold_on_prolog_fail = false, permit_job_expansion = false;
-  bool allow_zero_lic = false;
+  bool allow_zero_lic = false, whole_hetjob = false;
   bool requeue_on_resume_failure = false;
   bool pack_serial_at_end = false, reduce_completing_frag = false, spec_cores_first = false;
   bool time_min_as_soft_limit = false;

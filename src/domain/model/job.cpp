@@ -40,6 +40,12 @@ void shared_optional(codec::Archive& ar, const char* name, std::shared_ptr<const
 
 }  // namespace
 
+std::uint64_t Allocation::most_memory_mib() const {
+  std::uint64_t most = 0;
+  for (const NodeShare& share : shares) most = std::max(most, share.memory_mib);
+  return most;
+}
+
 std::uint32_t Allocation::total_cpus() const {
   std::uint32_t total = 0;
   for (const NodeShare& share : shares) total += share.cpus;
@@ -127,6 +133,11 @@ void fields(codec::Archive& ar, NodeShare& s) {
   ar("gres", s.gres);
 }
 
+void fields(codec::Archive& ar, SegmentChannel& s) {
+  ar("channel", s.channel);
+  ar("nodes", s.nodes);
+}
+
 void fields(codec::Archive& ar, Allocation& a) {
   ar("shares", a.shares);
   ar("nodes", a.nodes);
@@ -134,6 +145,9 @@ void fields(codec::Archive& ar, Allocation& a) {
   ar("resv_ports", a.resv_ports, codec::since(15));
   ar("license_choice", a.license_choice, codec::since(15));
   ar("imex_channel", a.imex_channel, codec::since(15));
+  ar("layer_licenses", a.layer_licenses, codec::since(19));
+  ar("segment_channels", a.segment_channels, codec::since(19));
+  ar("reduced_memory_mib", a.reduced_memory_mib, codec::since(19));
 }
 
 void fields(codec::Archive& ar, JobState& s) {

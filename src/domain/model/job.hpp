@@ -122,6 +122,14 @@ struct NodeShare {
   bool operator==(const NodeShare&) const = default;
 };
 
+/// The IMEX channel of one segment of a job.
+struct SegmentChannel {
+  std::uint32_t channel = 0;
+  std::string nodes;  // a hostlist
+  bool operator==(const SegmentChannel&) const = default;
+};
+void fields(codec::Archive& ar, SegmentChannel& segment);
+
 /// Resources given to a job, in node order.
 struct Allocation {
   std::vector<NodeShare> shares;
@@ -130,7 +138,11 @@ struct Allocation {
   std::uint32_t imex_channel = 0;  // 0: none
   std::string resv_ports;  // --resv-ports
   std::string license_choice;  // of a request with alternatives ("a|b:2"), the one that the job holds
+  std::string layer_licenses;  // what it holds of hierarchical resources (model/resource_hierarchy.hpp)
+  std::vector<SegmentChannel> segment_channels;  // empty: `imex_channel` serves all nodes
+  std::uint32_t reduced_memory_mib = 0;          // per node, once it has given memory back
   std::uint32_t total_cpus() const;
+  std::uint64_t most_memory_mib() const;  ///< on one node
   const NodeShare* share_on(NodeId node) const;  ///< null: the job does not have the node
   bool operator==(const Allocation&) const = default;
 };
@@ -251,6 +263,10 @@ struct Job {
   /// The licenses that its run holds or held; before a run, those that it requests.
   const std::string& licenses() const {
     return allocation && !allocation->license_choice.empty() ? allocation->license_choice : request->licenses.str();
+  }
+  const std::string& layer_licenses() const {
+    static const std::string kNone;
+    return allocation ? allocation->layer_licenses : kNone;
   }
   /// Where a batch job writes: as asked for, or the pattern that stands for its usual file (slurm 24.05).
   std::string std_out_pattern() const {

@@ -37,7 +37,7 @@ std::string with_license_servers(std::string_view request, const Licenses& confi
   const char separator = request.contains('|') ? '|' : ';';
   std::string out;
   while (!request.empty()) {
-    const std::string_view item = request.substr(0, std::min(request.find_first_of(",;|"), request.size()) + 1);
+    const std::string_view item = request.substr(0, first_license(request).size() + 1);
     for (const auto& [name, count] : licenses_of(item)) {
       if (!out.empty()) out += separator;
       out.append(full_license_name(name, configured)).append(":").append(std::to_string(count));

@@ -19,7 +19,7 @@ struct LicenseItem {
 
 /// Takes the first item off the list.
 LicenseItem take_license(std::string_view& list) {
-  const std::string_view text = list.substr(0, list.find_first_of(",;|"));
+  const std::string_view text = first_license(list);
   list.remove_prefix(std::min(text.size() + 1, list.size()));
   const std::size_t mark = text.find_first_of(":=");
   LicenseItem item{.text = text, .name = text.substr(0, mark), .count = 1, .is_plain = mark != 0 && !text.empty()};
@@ -37,6 +37,20 @@ LicenseItem take_license(std::string_view& list) {
 }
 
 }  // namespace
+
+std::string_view first_license(std::string_view list) {
+  const std::size_t end = list.find_first_of(",;|(");
+  if (end == std::string_view::npos || list[end] != '(') return list.substr(0, end);
+  const std::size_t close = list.find_first_of(")(:;|", end + 1);
+  const bool is_layer = close != std::string_view::npos && list[close] == ')';
+  return list.substr(0, list.find_first_of(",;|", is_layer ? close : end));
+}
+
+std::string license_text(const Licenses& licenses) {
+  std::string text;
+  for (const auto& [name, count] : licenses) text += fmt::format("{}{}:{}", text.empty() ? "" : ",", name, count);
+  return text;
+}
 
 Result<Licenses> parse_licenses(std::string_view text) {
   if (text.contains('|') && text.find_first_of(",;") != std::string_view::npos)

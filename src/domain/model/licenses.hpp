@@ -22,6 +22,10 @@ using Licenses = std::map<std::string, std::uint64_t, std::less<>>;
 Result<Licenses> parse_licenses(std::string_view text);
 /// The same for a text that was checked when it came: none where it is out of form.
 Licenses licenses_of(std::string_view text);
+/// "a:2,b:1".
+std::string license_text(const Licenses& licenses);
+/// The first item of a list, without its separator. The commas of a layer's nodes, "flat(n[1,3]):2", separate nothing.
+std::string_view first_license(std::string_view list);
 /// How many of that license the text has.
 std::uint64_t license_count(std::string_view text, std::string_view name);
 

@@ -7,6 +7,7 @@
 #include "base/types.hpp"
 #include "model/job.hpp"
 #include "model/node.hpp"
+#include "model/resource_hierarchy.hpp"
 #include "model/topology.hpp"
 
 namespace flurm::model {
@@ -189,6 +190,7 @@ struct Settings {
   bool dragonfly = false;          // jobs that no leaf switch can hold are spread over all
   bool ranks_by_topology = false;  // SwitchAsNodeRank or BlockAsNodeRank
   std::uint32_t digest = 0;        // of the configuration before any change with scontrol; 0: unknown
+  std::vector<ResourceHierarchy> resources;  // resources.yaml
   bool operator==(const Settings&) const = default;
 };
 

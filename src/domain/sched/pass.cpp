@@ -164,7 +164,9 @@ void Pass::consider(const QueueEntry& entry) {
   if (entry.component && job_of(entry).het->offset != 0) return;
   if (queued.begin > now_) return answer(entry.job, JobReason::begin_time);
   if (queued.throttled && !array_has_room(*queued.job)) return answer(entry.job, JobReason::array_task_limit);
-  if (const JobReason limit = assoc_limits_.before(queued, entry.partition); limit != JobReason::none)
+  if (const JobReason limit = queued.in_each_qos ? assoc_limits_.before(job_of(entry), entry.partition)
+                                                 : assoc_limits_.before(queued, entry.partition);
+      limit != JobReason::none)
     return stop(entry, limit);
   const bool apart = entry.reservation != kNoReservation;
   if (apart && waits_for_reservation(entry)) return;
@@ -228,12 +230,13 @@ bool Pass::waited_for_switches(const QueueEntry& entry) const {
   return now_ - since >= wait_s;
 }
 
-const Shape& Pass::bootable(const QueueEntry& entry) const {
-  if (!entry.shape->unbooted) return *entry.shape;
+const Shape& Pass::bootable(const QueueEntry& entry) {
+  const Shape& shape = layered_shape(entry);
+  if (!shape.unbooted) return shape;
   const model::Job& job = job_of(entry);
   const TimeS since = job.eligible_time ? job.eligible_time : job.submit_time;
   const bool waited = job.request->delay_boot == 0 || now_ - since >= std::int64_t{job.request->delay_boot};
-  return waited && inventory_.settings().features.lets_boot(*job.request) ? *entry.shape : *entry.shape->unbooted;
+  return waited && inventory_.settings().features.lets_boot(*job.request) ? shape : *shape.unbooted;
 }
 
 std::int64_t Pass::planned_s(const QueueEntry& entry) {
@@ -267,7 +270,7 @@ const Shape& Pass::shape_of(const QueueEntry& entry) {
 }
 
 Outcome Pass::try_now(const QueueEntry& entry, Holding& holding) {
-  if (const Shape* preferred = entry.shape->preferred.get()) {
+  if (const Shape* preferred = layered_shape(entry).preferred.get()) {
     const Outcome outcome = try_now(entry, *preferred, holding);
     holding.preferred = outcome == Outcome::placed;
     if (holding.preferred) return outcome;
@@ -401,6 +404,7 @@ void Pass::take_place(const QueueEntry& entry, Holding holding) {
   assoc_limits_.begin(job_of(entry), entry.partition, holding);
   usage_.add(holding);
   const model::Licenses licenses = take_licenses(entry, licenses_);
+  take_layers(entry, holding, licenses_);
   count_task(job_of(entry));
   if (preemption_) preemption_->add(holding);
   const std::int64_t boot_s = holding.boot_features ? inventory_.settings().features.boot_time_s : 0;
@@ -420,7 +424,9 @@ void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, s
                       .backfilled = plan_.backfill.ran,
                       .time_limit = minutes,
                       .boot_features = holding.boot_features ? *holding.boot_features : std::string(),
-                      .license_choice = std::string(choose_licenses(entry, licenses_).value_or(""))};
+                      .license_choice = std::string(choose_licenses(entry, licenses_).value_or("")),
+                      .layer_licenses = model::license_text(layers_for(entry, holding, licenses_).value_or(model::Licenses())),
+                      .qos = queue_.jobs()[entry.job].in_each_qos ? entry.qos : 0};
   if (entry.reservation != kNoReservation) placement.reservation = reservations_.config(entry.reservation).name;
   placement.shares.reserve(holding.shares.size());
   for (const Share& share : holding.shares)

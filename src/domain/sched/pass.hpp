@@ -1,6 +1,7 @@
 // sched/pass.hpp — one scheduling pass: jobs that start, in order; times for those held back; why each waits.
 #pragma once
 #include <array>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -108,8 +109,8 @@ class Pass {
   bool waits_for_reservation(const QueueEntry& entry);
   /// The first of the job's alternatives that `pool` has free; empty if it has no alternatives. None: it has to wait.
   std::optional<std::string_view> choose_licenses(const QueueEntry& entry, const LicensePool& pool) const;
-  bool has_licenses(const QueueEntry& entry) const {
-    return entry.shape->licenses.empty() || choose_licenses(entry, licenses_);
+  bool has_licenses(const QueueEntry& entry) {
+    return (entry.shape->licenses.empty() || choose_licenses(entry, licenses_)) && within_layers(entry);
   }
   /// Returns what was taken.
   model::Licenses take_licenses(const QueueEntry& entry, LicensePool& pool) const;
@@ -123,9 +124,26 @@ class Pass {
   std::pair<TimeS, model::Licenses> earliest_licenses(const QueueEntry& entry, TimeS from,
                                                       std::int64_t duration_s) const;
   void plan_license_releases();
+  // pass_layers.cpp
+  /// The job's shape on the nodes where its hierarchical resources are free. Null: it has to wait for them.
+  const Shape* within_layers(const QueueEntry& entry);
+  /// The same, but the whole shape in place of null.
+  const Shape& layered_shape(const QueueEntry& entry) {
+    const Shape* shape = within_layers(entry);
+    return shape ? *shape : *entry.shape;
+  }
+  Bitmap nodes_with_resources(const QueueEntry& entry);
+  std::vector<NodeIndex> most_promising_first(const QueueEntry& entry, const Bitmap& nodes);
+  const std::vector<Bitmap>& nodes_of_layers(const model::ResourceHierarchy& hierarchy);
+  std::uint64_t free_in_layer(const QueueEntry& entry, const LicensePool& pool, const std::string& layer) const;
+  /// What the job takes of the layers on these nodes; none if `pool` lacks it.
+  std::optional<model::Licenses> layers_for(const QueueEntry& entry, const Holding& holding, const LicensePool& pool);
+  /// Takes that, and returns whether it could.
+  bool take_layers(const QueueEntry& entry, const Holding& holding, LicensePool& pool);
+
   bool waited_for_switches(const QueueEntry& entry) const;
   /// Its shape; one without reboots where its user may not cause any, or --delay-boot is not over.
-  const Shape& bootable(const QueueEntry& entry) const;
+  const Shape& bootable(const QueueEntry& entry);
   /// For how many seconds it is planned: its time limit, or with time_min_as_soft_limit its --time-min.
   std::int64_t planned_s(const QueueEntry& entry);
   /// From its user's recent jobs; at most `limit_s`.
@@ -181,7 +199,7 @@ class Pass {
   void keep_limit_reasons();
   void tell();
 
-  const model::Job& job_of(const QueueEntry& entry) const { return *queue_.jobs()[entry.job].job; }
+  const model::Job& job_of(const QueueEntry& entry) const { return queue_.jobs()[entry.job].as(entry.qos_choice); }
   const model::Partition& partition_of(const QueueEntry& entry) const {
     return *cluster_.partitions()[entry.partition].config;
   }
@@ -211,6 +229,14 @@ class Pass {
   Flags full_;     // reservations in which a job waits: nothing starts past it
   std::map<std::pair<const Shape*, std::uint32_t>, Shape> narrowed_;  // to so many nodes
   std::map<const Shape*, std::optional<Holding>> when_idle_;
+  struct LayeredShape {
+    std::size_t starts = kInfinite32;  // it holds while started_ has so many
+    const Shape* shape = nullptr;
+    bool fits = false;
+  };
+  std::map<std::tuple<const Shape*, ReservationIndex, std::uint32_t>, LayeredShape> layered_;  // and by time limit
+  std::deque<Shape> layered_shapes_;  // the placer remembers shapes by their addresses
+  std::map<const model::ResourceHierarchy*, std::vector<Bitmap>> layer_nodes_;
   std::map<std::pair<const Shape*, std::uint32_t>, Outcome> failed_;  // with the key of what reservations leave
   using WayKey = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, std::int64_t>;
   std::set<WayKey> no_way_;                                     // for a shape with that key, user, QOS, time

@@ -39,7 +39,8 @@ std::optional<Backfill::Slot> Pass::best_slot(const QueueEntry& entry, Backfill&
     return find_slot(entry, claim_of(entry, shape), slots, duration_s, at_once, now_);
   };
   std::optional<Backfill::Slot> slot;
-  if (entry.shape->preferred) slot = find(*entry.shape->preferred, true);  // only a start at once is worth a preference
+  if (const auto& preferred = layered_shape(entry).preferred)
+    slot = find(*preferred, true);  // only a start at once is worth a preference
   if (slot)
     slot->holding.preferred = true;
   else

@@ -168,9 +168,11 @@ class Pass::Examination {
     name_running(add(JobReason::licenses, "Not enough licenses are free.",
                      "The job requests " + job_.request->licenses.str() + "."),
                  [&](const model::Job& other) {
-                   return std::ranges::any_of(entry.shape->licenses, [&](const auto& license) {
+                   const auto holds = [&](const auto& license) {
                      return model::license_count(other.licenses(), license.first) != 0;
-                   });
+                   };
+                   return std::ranges::any_of(entry.shape->licenses, holds) ||
+                          std::ranges::any_of(entry.shape->hierarchical, holds);
                  });
   }
 

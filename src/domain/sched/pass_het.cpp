@@ -110,7 +110,7 @@ void Pass::start_together(const QueueEntry& first) {
       }
       const TimeS until = now_ + duration_s(job_of(*entry).time_limit, &partition_of(*entry));
       const Claim claim = claim_of(*entry, *entry->shape);
-      if (!choose_licenses(*entry, licenses)) {
+      if (!choose_licenses(*entry, licenses) || !within_layers(*entry)) {
         if (plans_licenses(*entry)) held_back_.add(first);
         return tell_all(JobReason::licenses);
       }
@@ -141,6 +141,7 @@ void Pass::start_together(const QueueEntry& first) {
       } else if (outcome != Outcome::placed) {
         continue;
       }
+      if (!take_layers(*entry, holding, licenses)) return tell_all(JobReason::licenses);
       if (trial) trial->add(holding);
       for (const Share& share : holding.shares) taken.set(share.node);
       take_licenses(*entry, licenses);
@@ -193,6 +194,7 @@ Pass::Spent Pass::plan_together(const QueueEntry& first, Backfill& slots, Allowa
       at = entry;
     }
     if (!at || (best->start == now_ && !choose_licenses(*at, licenses))) return spent;
+    if (best->start == now_ && !take_layers(*at, best->holding, licenses)) return spent;
     if (best->start == now_) take_licenses(*at, licenses);
     for (const Share& share : best->holding.shares) taken.set(share.node);
     starts.push_back(best->start);

@@ -2,6 +2,7 @@
 #include "state/accounting.hpp"
 
 #include <algorithm>
+#include <set>
 #include <map>
 #include <tuple>
 
@@ -11,6 +12,7 @@
 #include "base/words.hpp"
 #include "model/client_rules.hpp"
 #include "state/format.hpp"
+#include "state/job_features.hpp"
 #include "state/usage.hpp"
 #include "state/time_limit.hpp"
 
@@ -111,7 +113,7 @@ Result<std::uint32_t> qos_for(const acct::Books& books, const acct::Assoc* assoc
 
 namespace {
 
-/// Of several QOS (--qos=a,b) the job gets the first by priority that its reservations and its association let it have.
+/// Of several QOS (--qos=a,b) the job counts in the first by priority that its reservations and its association let it have.
 /// Without one of those, the first of them, so that the refusal says what is wrong with it.
 void settle_qos(const ClusterState& state, const acct::Assoc* assoc, model::JobRequest& request) {
   if (!request.qos.str().contains(',')) return;
@@ -128,7 +130,13 @@ void settle_qos(const ClusterState& state, const acct::Assoc* assoc, model::JobR
     return admitted && (!assoc || std::ranges::find(assoc->qos, qos->id) != assoc->qos.end());
   };
   const auto chosen = std::ranges::find_if(known, fits);
-  if (!known.empty()) request.qos = (chosen == known.end() ? known.front() : *chosen)->name;
+  if (known.empty()) return;
+  request.qos = (chosen == known.end() ? known.front() : *chosen)->name;
+  std::string list;
+  std::set<std::uint32_t> seen;
+  for (const acct::Qos* qos : known)
+    if (seen.insert(qos->id).second) list += (list.empty() ? "" : ",") + qos->name;
+  if (state.format >= kHasQosLists && seen.size() > 1) request.qos_list = std::move(list);
 }
 
 bool is_relative(const ClusterState& state, std::uint32_t qos) {

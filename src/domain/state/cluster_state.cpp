@@ -248,9 +248,11 @@ void fields(codec::Archive& ar, ClusterState& s) {
 }
 
 std::string ClusterState::licenses() const {
-  const std::string remote = books->remote_licenses(settings.cluster_name);
-  if (settings.licenses.empty() || remote.empty()) return settings.licenses + remote;
-  return settings.licenses + "," + remote;
+  std::string all = settings.licenses;
+  for (const std::string& more :
+       {books->remote_licenses(settings.cluster_name), model::layer_licenses(settings.resources)})
+    all += (all.empty() || more.empty() ? "" : ",") + more;
+  return all;
 }
 
 const model::Node* ClusterState::node(std::string_view name) const {

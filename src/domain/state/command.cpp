@@ -54,6 +54,8 @@ void fields(codec::Archive& ar, Schedule::Start& s) {
   ar("time_limit", s.time_limit);
   ar("boot_features", s.boot_features, codec::since(kChangesFeatures));
   ar("license_choice", s.license_choice, codec::since(15));
+  ar("layer_licenses", s.layer_licenses, codec::since(19));
+  ar("qos", s.qos, codec::since(19));
 }
 
 void fields(codec::Archive& ar, Schedule::Wait& w) {
@@ -310,6 +312,12 @@ void fields(codec::Archive& ar, Tick& c) {
 void fields(codec::Archive& ar, UseFormat& c) { ar("format", c.format); }
 
 void fields(codec::Archive& ar, ResetTime& c) { ar("to", c.to); }
+
+void fields(codec::Archive& ar, MemoryReduced& c) {
+  ar("effect", c.effect);
+  ar("mib", c.mib);
+  ar("failed_node", c.failed_node);
+}
 
 void fields(codec::Archive& ar, SetDrain& c) {
   ar("on", c.on);

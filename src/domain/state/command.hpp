@@ -64,6 +64,8 @@ struct Schedule {
     std::uint32_t time_limit = kNoVal32;  // minutes, where it is to end earlier than it asked for (--time-min)
     std::string boot_features;            // those of its nodes that lack one of them are rebooted to get them
     std::string license_choice;           // Allocation::license_choice
+    std::string layer_licenses;           // Allocation::layer_licenses
+    std::uint32_t qos = 0;                // of a job that requests several; else 0
   };
   struct Wait {
     JobId job;
@@ -560,6 +562,13 @@ struct ResetTime {
   TimeS to;
 };
 
+/// The result of an effect::ReduceMemory: the job's nodes have the limit `mib`, unless one has failed.
+struct MemoryReduced {
+  std::uint64_t effect = 0;
+  std::uint32_t mib = 0;
+  std::string failed_node;
+};
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -570,7 +579,7 @@ using CommandKinds =
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
-                 RecordAction, ResetTime>;
+                 RecordAction, ResetTime, MemoryReduced>;
 
 namespace detail {
 

@@ -5,6 +5,7 @@
 
 #include "state/command.hpp"
 #include "state/format.hpp"
+#include "state/job_features.hpp"
 
 namespace flurm::state {
 namespace {
@@ -82,6 +83,7 @@ constexpr std::array kCommandTable = {
     declare<ChangeSignIns>("ChangeSignIns", kHasSignIns),
     declare<RecordAction>("RecordAction", audit::kFirstFormat),
     declare<ResetTime>("ResetTime", kResetsTime),
+    declare<MemoryReduced>("MemoryReduced", kReducesMemory),
 };
 
 consteval bool declares_every_command() {

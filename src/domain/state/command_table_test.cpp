@@ -77,6 +77,7 @@ constexpr std::string_view kGoldenCommands = R"(
 64 ChangeSignIns 15
 65 RecordAction 17
 66 ResetTime 17
+67 MemoryReduced 19
 )";
 
 struct ReleasedCommands {

@@ -13,6 +13,7 @@
 #include "state/cron.hpp"
 #include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
+#include "state/job_features.hpp"
 #include "state/het_components.hpp"
 #include "state/job_history_rules.hpp"
 #include "state/job_indexes.hpp"
@@ -418,6 +419,8 @@ void launch_resumed(ClusterState& state, JobId id) {
 void launch(ClusterState& state, JobId id) {
   if (state.settings.prolog_at_start)
     add_effect(state, {.job = id, .restart_count = state.job(id)->restart_count, .action = effect::LaunchPrologs{}});
+  if (const Job& job = *state.job(id); job.request->mem_update_delay != 0 && state.format >= kReducesMemory)
+    add_effect(state, {.job = id, .restart_count = job.restart_count, .action = effect::ReduceMemory{}});
   launch_script(state, id);
 }
 

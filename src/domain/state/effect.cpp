@@ -37,6 +37,7 @@ auto mapping(SignalStep& a, Stored& s) {
   return std::pair(std::tie(a.signal, a.terminate, a.step, a.node), std::tie(s.signal, s.flags, s.step, s.node));
 }
 auto mapping(TimeOutStep& a, Stored& s) { return std::pair(std::tie(a.step), std::tie(s.step)); }
+auto mapping(ReduceMemory& a, Stored& s) { return std::pair(std::tie(a.mib), std::tie(s.step)); }
 auto mapping(LaunchStep& a, Stored& s) { return std::pair(std::tie(a.step), std::tie(s.step)); }
 auto mapping(NotifyClient& a, Stored& s) {
   return std::pair(std::tie(a.op, a.step, a.news, a.host, a.text, a.port, a.uid),

@@ -107,11 +107,16 @@ struct RunReservationScripts {
   bool prolog = false, epilog = false;
 };
 
+/// Lowers the job's memory limit on its nodes. The command MemoryReduced closes it.
+struct ReduceMemory {
+  std::uint32_t mib = 0;  ///< 0: to what the job uses after the delay of --mem-update
+};
+
 /// The position in this list is stored, so only append.
 using Action =
     std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient, LaunchPrologs,
                  ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode, LogCompletion, ResumeNodes,
-                 SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep, RunReservationScripts>;
+                 SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep, RunReservationScripts, ReduceMemory>;
 
 }  // namespace effect
 

@@ -1,9 +1,12 @@
 // state/licenses.cpp — see licenses.hpp.
 #include "state/licenses.hpp"
 
+#include <algorithm>
 #include <optional>
 
+#include "base/hostlist.hpp"
 #include "model/license_request.hpp"
+#include "state/edit.hpp"
 #include "state/format.hpp"
 
 namespace flurm::state {
@@ -12,7 +15,8 @@ model::Licenses licenses_in_use(const ClusterState& state) {
   model::Licenses used;
   state.active.for_each([&](std::uint64_t, const auto& job) {
     if (job->state.running() || job->state.suspended())
-      for (const auto& [name, count] : model::licenses_of(job->licenses())) used[name] += count;
+      for (const std::string* list : {&job->licenses(), &job->layer_licenses()})
+        for (const auto& [name, count] : model::licenses_of(*list)) used[name] += count;
     return true;
   });
   return used;
@@ -38,15 +42,48 @@ void update_license_deficits(ClusterState& state, const acct::Books& before) {
 void hold_for_missing_licenses(const ClusterState& state, model::Job& job) {
   const std::string& request = job.request->licenses;
   if (state.format < kHasCurrentLimits || job.priority == 0 || request.empty()) return;
-  if (model::check_license_request(request, model::licenses_of(state.licenses()), state.settings.allow_zero_licenses))
+  if (const auto ordinary = model::ordinary_licenses(request, state.settings.resources);
+      ordinary &&
+      model::check_license_request(*ordinary, model::licenses_of(state.licenses()), state.settings.allow_zero_licenses))
     return;
   job.priority = 0;
   job.reason = model::JobReason::held_admin;
   job.state_desc = fmt::format("License request '{}' is no longer valid, holding job", request);
 }
 
-std::string with_license_servers(const ClusterState& state, std::string_view list) {
-  if (!state.settings.fuzzy_licenses || list.empty()) return std::string(list);
+void recount_layers(const ClusterState& state, model::Job& job) {
+  if (!job.allocation || (state.settings.resources.empty() && job.layer_licenses().empty())) return;
+  const model::Licenses held = model::licenses_of(job.layer_licenses());
+  const HostSet own = HostSet::parse(job.allocation->nodes).value_or(HostSet());
+  model::Licenses taken;
+  for (const auto& [name, count] : model::licenses_of(job.licenses())) {
+    const model::ResourceHierarchy* hierarchy = model::find_hierarchy(state.settings.resources, name);
+    if (!hierarchy) continue;
+    const auto nodes_in = [&](std::size_t layer) {
+      const HostSet nodes = HostSet::parse(hierarchy->layers[layer].nodes).value_or(HostSet());
+      return std::ranges::count_if(own.names(), [&](const std::string& node) { return nodes.contains(node); });
+    };
+    model::take_from_layers(
+        *hierarchy, count, nodes_in, [&](const std::string& layer, std::uint64_t) { return held.contains(layer); },
+        taken);
+  }
+  if (taken == held) return;
+  auto allocation = std::make_shared<model::Allocation>(*job.allocation);
+  allocation->layer_licenses = model::license_text(taken);
+  job.allocation = std::move(allocation);
+}
+
+void recount_all_layers(ClusterState& state) {
+  const auto active = state.active;
+  active.for_each([&](std::uint64_t, const auto& job) {
+    if (!job->licenses().empty()) edit_job(state, job->id, [&](model::Job& each) { recount_layers(state, each); });
+    return true;
+  });
+}
+
+std::string with_license_servers(const ClusterState& state, std::string_view request) {
+  const std::string list = model::with_variables_replaced(request, state.settings.resources);
+  if (!state.settings.fuzzy_licenses || list.empty()) return list;
   return model::with_license_servers(list, model::licenses_of(state.licenses()));
 }
 

@@ -9,6 +9,7 @@
 #include "model/dependency.hpp"
 #include "model/licenses.hpp"
 #include "state/format.hpp"
+#include "state/licenses.hpp"
 #include "state/power.hpp"
 #include "state/steps.hpp"
 #include "state/usage.hpp"
@@ -131,6 +132,7 @@ Errc merge(ClusterState& state, JobId from, JobId to, bool by_operator) {
     job.resize_time = resized_at(state, job);
     job.allocation = all;
     set_licenses(job, licenses);
+    recount_layers(state, job);
   });
   for (const NodeShare& share : given->shares)
     edit_node(state, share.node, [&](model::Node& node) { std::erase(node.jobs, from); });
@@ -180,6 +182,7 @@ void take_nodes(ClusterState& state, JobId id, const std::vector<model::NodeId>&
   const bool host_stays = host && rest->share_on(host->id);
   edit_job(state, id, [&](Job& changed) {
     changed.allocation = rest;
+    recount_layers(state, changed);
     if (!host_stays) changed.batch_host = state.node(rest->shares.front().node)->config.name;
     changed.resize_time = resized_at(state, changed);
   });
@@ -189,6 +192,45 @@ void take_nodes(ClusterState& state, JobId id, const std::vector<model::NodeId>&
   }
   state.turns_stale = true;
   begin_if_powered(state, id);
+}
+
+/// Source: slurm 26.05 src/slurmctld/job_mgr.c _update_job_mem_running().
+Errc order_less_memory(ClusterState& state, const Job& job, std::uint64_t mib) {
+  bool is_under_way = false;
+  state.job_effects.for_each_from(std::uint64_t{job.id.v} << 32, [&](std::uint64_t key, const EffectPtr& effect) {
+    if (key >> 32 != job.id.v) return false;
+    is_under_way = effect->is<effect::ReduceMemory>() && effect->as<effect::ReduceMemory>().mib != 0 &&
+                   effect->restart_count == job.restart_count;
+    return !is_under_way;
+  });
+  if (is_under_way) return Errc::transition_state_no_update;
+  if (!state.settings.extern_step) return Errc::extern_only;
+  if (mib == 0 || mib >= std::min<std::uint64_t>(job.allocation->most_memory_mib(), kNoVal32))
+    return Errc::invalid_task_memory;
+  add_effect(state, {.job = job.id,
+                     .restart_count = job.restart_count,
+                     .action = effect::ReduceMemory{static_cast<std::uint32_t>(mib)}});
+  return Errc::success;
+}
+
+void reduce_memory(ClusterState& state, JobId id, std::uint32_t mib, bool changes_request) {
+  const Job& job = *state.job(id);
+  if (mib >= job.allocation->most_memory_mib()) return;
+  auto smaller = std::make_shared<Allocation>(*job.allocation);
+  smaller->reduced_memory_mib = mib;
+  for (NodeShare& share : smaller->shares) share.memory_mib = std::min<std::uint64_t>(share.memory_mib, mib);
+  count_rest(state, job, state.now);
+  edit_job(state, id, [&](Job& changed) {
+    changed.allocation = smaller;
+    changed.resize_time = resized_at(state, changed);
+    changed.state_desc.clear();
+    if (!changes_request) return;
+    auto request = std::make_shared<model::JobRequest>(*changed.request);
+    request->pn_min_memory = mib;
+    request->bitflags |= model::job_bit::memory_set;
+    changed.request = std::move(request);
+  });
+  for (const NodeShare& share : smaller->shares) recount_node(state, share.node);
 }
 
 Errc resize(ClusterState& state, JobId id, const UpdateJobs& command) {

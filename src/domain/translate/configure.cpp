@@ -174,6 +174,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.prolog_at_start = (c.prolog_flags & conf::kPrologAlloc) != 0;
   s.extern_step = (c.prolog_flags & conf::kPrologContain) != 0;
   s.gres_types = c.gres_plugins;
+  s.resources = c.resources;
   s.counted_gres = counted_gres(c.accounting_storage_tres);
   if (c.switch_type == "switch/nvidia_imex") s.imex_channels = c.switch_param.imex_channel_count;
   s.requeue_wait_s = requeue_wait_s(c.authinfo, c.sched_params.requeue_delay);

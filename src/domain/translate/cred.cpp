@@ -65,6 +65,8 @@ wire::Cred job_cred(const state::ClusterState& state, const Job& job, const User
   cred.job_hostlist = job.allocation->nodes;
   cred.job_alias_list = node_aliases(state, job);
   if (job.allocation->imex_channel != 0) cred.imex_channels = {{.id = job.allocation->imex_channel}};
+  if (!job.allocation->segment_channels.empty()) cred.imex_channels.clear();
+  for (const auto& [channel, nodes] : job.allocation->segment_channels) cred.imex_channels.push_back({channel, nodes});
   cred.job_nhosts = static_cast<std::uint32_t>(job.allocation->shares.size());
   cred.job_ntasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
   cred.ctime = now;

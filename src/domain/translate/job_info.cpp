@@ -78,6 +78,7 @@ bool has_submitted_default(const Job& job) {
 /// Where memory comes with devices, the default that the job would have without them is shown.
 std::uint64_t shown_memory(const state::ClusterState& state, const Job& job, const model::JobSize& size, bool by_gres) {
   const JobRequest& r = *job.request;
+  if (job.allocation && job.allocation->reduced_memory_mib != 0) return job.allocation->reduced_memory_mib;
   if (r.bitflags & model::job_bit::memory_set) return size.pn_min_memory;
   if (!by_gres) return has_submitted_default(job) ? r.pn_min_memory : size.pn_min_memory;
   const bool found_nodes = was_scheduled(job) && job.reason != model::JobReason::bad_constraints;
@@ -393,6 +394,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   set_partition_priorities(state, info, job, scale);
   const bool lacks_qos = state.books->qos.size() != 0 && !state.books->qos.find(job.qos);  // unknown, or deleted
   if (lacks_qos && !job.state.pending()) info.qos = "";
+  if (job.state.pending() && !job.request->qos_list.empty()) info.qos = job.request->qos_list;
   info.assoc_id = job.assoc;
   info.cluster = state.settings.cluster_name;
   if (job.fed && !job.het) {

@@ -81,6 +81,10 @@ Result<model::JobRequest> job_request(const wire::JobDesc& desc, const model::Se
   r.pn_min_cpus = std::max(r.pn_min_cpus, per_task);
   // what jobs of scrontabs and of backfill are, others cannot make themselves
   r.bitflags &= ~(model::job_bit::cron_job | model::job_bit::backfill_sched);
+  if (desc.mem_update_delay != kNoVal16 && desc.mem_update_delay != 0) {
+    r.mem_update_delay = desc.mem_update_delay;
+    r.mem_update_margin = desc.mem_update_margin == kNoVal16 ? 0 : desc.mem_update_margin;
+  }
   if (desc.pn_min_memory == kNoVal64 && !r.mem_per_tres.empty())
     r.pn_min_memory = 0;  // it comes with the devices
   else if (desc.pn_min_memory == kNoVal64)

@@ -29,7 +29,9 @@ std::vector<state::Schedule> parts_of(sched::Plan plan, const state::ClusterStat
                                    .backfilled = placement.backfilled,
                                    .time_limit = placement.time_limit,
                                    .boot_features = std::move(placement.boot_features),
-                                   .license_choice = std::move(placement.license_choice)});
+                                   .license_choice = std::move(placement.license_choice),
+                                   .layer_licenses = std::move(placement.layer_licenses),
+                                   .qos = placement.qos});
   }
   std::size_t text_bytes = 0;
   for (sched::Waiting& waiting : plan.waiting) {

@@ -21,6 +21,7 @@
 #include "rpc/forward.hpp"
 #include "wire/k12.hpp"
 #include "wire/msg/daemon_control.hpp"
+#include "wire/msg/job_memory.hpp"
 #include "wire/msg/process_job.hpp"
 #include "wire/msg/srun.hpp"
 #include "wire/msg/step_layout.hpp"
@@ -137,6 +138,8 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_SIGNAL_TASKS, {&NodeService::signal_tasks, concerned, writes}},
       {REQUEST_TERMINATE_TASKS, {&NodeService::terminate_tasks, concerned, writes}},
       {REQUEST_SUSPEND_INT, {&NodeService::suspend, daemons, writes}},
+      {REQUEST_JOB_MEM_USAGE, {&NodeService::memory_usage, daemons, reads}},
+      {REQUEST_UPDATE_JOB_MEM, {&NodeService::reduce_memory, daemons, writes}},
       {REQUEST_JOB_NOTIFY, {&NodeService::notify, concerned, writes}},
       {REQUEST_DAEMON_STATUS, {&NodeService::daemon_status, anybody, reads}},
       {REQUEST_JOB_ID, {&NodeService::job_of_process, anybody, reads}},
@@ -391,6 +394,33 @@ io::Task<Reply> NodeService::suspend(Request request) {
     co_return Reply::rc(Errc::not_supported, request.version());
   auto suspending = terminator_.suspend(order.step_id.job_id.v, order.op == wire::SuspendInt::resume);
   (void)co_await suspending;
+  co_return Reply::rc(Errc::success, request.version());
+}
+
+io::Task<Reply> NodeService::memory_usage(Request request) {
+  if (!request.is<wire::JobMemUsageRequest>()) co_return Reply::rc(Errc::einval, request.version());
+  const wire::StepId job = request.as<wire::JobMemUsageRequest>().step_id;
+  auto measuring = memory_limit_.used_mib(job.job_id.v);
+  const Result<std::uint64_t> mib = co_await measuring;
+  if (!mib) co_return Reply::rc(mib.error().code, request.version());
+  co_return with_credential(
+      Reply::of(MsgType::RESPONSE_JOB_MEM_USAGE, wire::JobMemUsageResponse{job, *mib}, request.version()));
+}
+
+io::Task<Reply> NodeService::reduce_memory(Request request) {
+  if (!request.is<wire::UpdateJobMem>()) co_return Reply::rc(Errc::einval, request.version());
+  const wire::UpdateJobMem& order = request.as<wire::UpdateJobMem>();
+  const Result<void> reduced = memory_limit_.reduce(order.step_id.job_id.v, order.job_mem_per_node);
+  const Errc code = reduced ? Errc::success : reduced.error().code;
+  if (!reduced)
+    log(Level::warn, "noded.memory_not_reduced", {{"job_id", order.step_id.job_id.v}, {"error", reduced.error().text}});
+  if (!order.notify_ctld) co_return Reply::rc(code, request.version());
+  const auto report = [](NodeContext& node, wire::JobMemUpdated result) -> io::Task<void> {
+    auto asking = node.ask_until_answered(Outgoing::of(MsgType::RESPONSE_UPDATE_JOB_MEM, std::move(result)));
+    (void)co_await asking;
+  };
+  io::spawn(report(node_, {order.step_id, node_.setup.facts.node_name, order.job_mem_per_node, false,
+                           static_cast<std::uint32_t>(code)}));
   co_return Reply::rc(Errc::success, request.version());
 }
 

@@ -77,6 +77,8 @@ class NodeService {
   io::Task<rpc::Reply> terminate_tasks(rpc::Request request);
   io::Task<rpc::Reply> suspend(rpc::Request request);
   io::Task<rpc::Reply> notify(rpc::Request request);
+  io::Task<rpc::Reply> memory_usage(rpc::Request request);
+  io::Task<rpc::Reply> reduce_memory(rpc::Request request);
   io::Task<rpc::Reply> daemon_status(rpc::Request request);
   io::Task<rpc::Reply> step_pids(rpc::Request request);
   io::Task<rpc::Reply> job_of_process(rpc::Request request);

@@ -23,6 +23,7 @@
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/job_desc.hpp"
 #include "wire/msg/job_info.hpp"
+#include "wire/msg/job_memory.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/job_state.hpp"
 #include "wire/msg/kill_job.hpp"
@@ -329,18 +330,22 @@ constexpr MessageInfo kRows[] = {
     row<LaunchTasksResponse>(RESPONSE_LAUNCH_TASKS),
     row<TaskExit>(MESSAGE_TASK_EXIT),
     row<CancelTasks>(REQUEST_SIGNAL_TASKS),
+    row<JobMemUsageRequest>(REQUEST_JOB_MEM_USAGE, since(v26_05)),
     row<CancelTasks>(REQUEST_TERMINATE_TASKS),
     row<ReattachTasks>(REQUEST_REATTACH_TASKS),
     row<ReattachTasksResponse>(RESPONSE_REATTACH_TASKS),
     row<KillJob>(REQUEST_KILL_TIMELIMIT),
+    row<UpdateJobMem>(REQUEST_UPDATE_JOB_MEM, since(v26_05)),
     row<KillJob>(REQUEST_TERMINATE_JOB),
     row<EpilogComplete>(MESSAGE_EPILOG_COMPLETE),
     row<KillJob>(REQUEST_ABORT_JOB),
     row<FileBcast>(REQUEST_FILE_BCAST),
+    row<JobMemUpdated>(RESPONSE_UPDATE_JOB_MEM, since(v26_05)),
     row<KillJob>(REQUEST_KILL_PREEMPTED),
     row<PrologLaunch>(REQUEST_LAUNCH_PROLOG),
     row<CompleteProlog>(REQUEST_COMPLETE_PROLOG),
     row<ReturnCode>(RESPONSE_PROLOG_EXECUTING),
+    row<JobMemUsageResponse>(RESPONSE_JOB_MEM_USAGE, since(v26_05)),
     row<PersistInit>(REQUEST_PERSIST_INIT),
     row<PersistInit>(REQUEST_PERSIST_INIT_TLS, between(v24_05, v25_05)),
     row<Empty>(SRUN_PING),

@@ -15,6 +15,7 @@
 #include "conf/node_scripts.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/required_features.hpp"
+#include "conf/resources_conf.hpp"
 #include "conf/slurm_conf.hpp"
 #include "conf/support.hpp"
 #include "exec/environment.hpp"
@@ -133,6 +134,9 @@ LoadedConfig load_config_text(std::string text, const std::string& path) {
   if (config && config->slurmctld_params.enable_configless)
     for (const std::string& name : conf::scripts_beside_conf(*config))
       if (auto script = read_text(folder + name)) loaded.files[name] = std::move(*script);
+  if (const std::string file = folder + "resources.yaml"; config)
+    if (const auto resources = read_text(file))
+      config->resources = conf::parse_resources_conf(*resources, *config, {loaded.diagnostics, file, 0});
   conf::check_companions(path, read_text, loaded.diagnostics);
   if (config) conf::check_controller_features(*config, {loaded.diagnostics, path, 0});
   if (config && !conf::has_errors(loaded.diagnostics))

@@ -56,12 +56,12 @@ class Check(unittest.TestCase):
 
     def test_what_a_site_would_lose(self):
         with tempfile.TemporaryDirectory() as folder:
-            write(folder + "/more.conf", "schedulerparameters=DEFER,whole_hetjob,max_switch_wait=5,bf_typo=1\n")
+            write(folder + "/more.conf", "schedulerparameters=DEFER,no_env_cache,max_switch_wait=5,bf_typo=1\n")
             write(folder + "/slurm.conf", USUAL + "Include more.conf\nNodeName=x TRESWeights=cpu=1\n", 0o644)
             said = subprocess.check_output([BIN + "/flurm", "config", "check", folder + "/slurm.conf"], text=True)
         self.assertRegex(said, r"^supported:(\n  .*)+SchedulerParameters:max_switch_wait")
         self.assertRegex(said, r"not needed, because .*:\n  SchedulerParameters:defer\n")
-        self.assertIn("not implemented:\n  SchedulerParameters:whole_hetjob NodeName:TRESWeights\n", said)
+        self.assertIn("not implemented:\n  SchedulerParameters:no_env_cache NodeName:TRESWeights\n", said)
         self.assertRegex(said, r"ignored \(.*\):\n  SchedulerParameters:bf_typo\n")
 
     def test_what_does_not_work_as_written_is_said(self):

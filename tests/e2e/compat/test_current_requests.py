@@ -122,10 +122,9 @@ class CurrentRequests(unittest.TestCase):
     @only_flurm
     def test_options_that_are_not_implemented(self):
         recent = self.site.release >= "26.05"
-        for option in ["--network=x"] + ["--mem-update=10@5"] * recent:
-            done = self.site.try_run("sbatch", option, "--wrap=true")
-            self.assertIn("not implemented, and ignored: " + option.partition("=")[0], done.stderr)
-            self.assertEqual(done.returncode, 0)
+        done = self.site.try_run("sbatch", "--network=x", "--wrap=true")
+        self.assertIn("not implemented, and ignored: --network", done.stderr)
+        self.assertEqual(done.returncode, 0)
         self.assertIn("--cpu-freq is ignored", self.site.try_run("salloc", "srun", "--cpu-freq=low", "true").stderr)
         if recent:
             self.assertIn("--external is not implemented", self.site.refused("sbatch", "--external"))

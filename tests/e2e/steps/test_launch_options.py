@@ -63,8 +63,7 @@ class Launch(unittest.TestCase):
             self.assertEqual(self.c.words("mode.0"), words)
 
     def test_warnings(self):
-        for option, name in ("--accel-bind=n", "--accel-bind=n"), ("--slurmd-debug=verbose", "--slurmd-debug"):
-            self.assertIn(name + " is not implemented", self.c.try_run("srun", option, "true").stderr)
+        self.assertIn("--accel-bind=n is not implemented", self.c.try_run("srun", "--accel-bind=n", "true").stderr)
 
     def test_sattach(self):
         job = self.c.submit("-oattached", script=f"srun sh -c 'echo early; {self.c.gate('attached')}'")

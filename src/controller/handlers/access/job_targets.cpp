@@ -84,6 +84,12 @@ void add_ended_tasks(const state::ClusterState& state, std::vector<state::Target
       targets.push_back({.job = job->id, .tasks = {}, .whole_array = false});
 }
 
+void replace_by_leaders(const state::ClusterState& state, std::vector<state::Target>& targets) {
+  for (state::Target& target : targets)
+    if (const model::Job* job = state.job(target.job); job && job->het && state.component(*job->het, job->het->leader()))
+      target.job = job->het->leader();
+}
+
 std::vector<state::Target> to_requeue(const state::ClusterState& state, std::vector<state::Target> targets) {
   if (targets.size() != 1 || !targets.front().whole_array) return targets;
   std::vector<state::Target> records = by_record(state, targets.front());

@@ -45,6 +45,9 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
 /// say so. Those that were cancelled while they waited are no more to Slurm.
 void add_ended_tasks(const state::ClusterState& state, std::vector<state::Target>& targets);
 
+/// For whole_hetjob: a component of a heterogeneous job stands for its leader.
+void replace_by_leaders(const state::ClusterState& state, std::vector<state::Target>& targets);
+
 /// What `scontrol requeue` is about. An array's records are named one by one: as a whole it stands for the tasks that
 /// are not over when the command is applied, and one that ends before that would be missed.
 std::vector<state::Target> to_requeue(const state::ClusterState& state, std::vector<state::Target> targets);

@@ -203,6 +203,13 @@ Answer license_info(Controller& c, const Call& call) {
       info.last_update = resource->modified;
     }
     info.reserved = reserved_licenses(*state, name, io::now());
+    const std::size_t open = name.find('(');
+    if (const auto* hierarchy = model::find_hierarchy(state->settings.resources, name.substr(0, open));
+        hierarchy && open != name.npos) {
+      info.name = hierarchy->name;
+      info.nodes = name.substr(open + 1, name.size() - open - 2);
+      info.mode = static_cast<std::uint8_t>(hierarchy->mode);
+    }
     response.lic_array.push_back(std::move(info));
   }
   return answer(call, wire::MsgType::RESPONSE_LICENSE_INFO, response);

@@ -107,6 +107,10 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
   auto snapshot = c.replica.snapshot();
   const std::string named = name_of(request->sjob_id, request->step_id.job_id);
   auto targets = targets_of(c, *snapshot, call, named, request->step_id.job_id);
+  if (targets && c.config->sched_params.whole_hetjob) {
+    replace_by_leaders(*snapshot, *targets);
+    targets = allowed(c, *snapshot, call, std::move(*targets));
+  }
   if (!targets) co_return error_answer(call, targets.error());
   for (state::Target& target : *targets) {
     if (protects_cron_job(*c.config, *record_of(*snapshot, target), request->flags, call.version))

@@ -113,6 +113,7 @@ class Selection {
       responses.push_back(std::move(refused));
       return;
     }
+    if (c_.config->sched_params.whole_hetjob) replace_by_leaders(state_, *found);
     for (const state::Target& named : *found)
       for (state::Target& target : by_record(state_, named)) {
         const model::Job& job = *state_.job(target.job);

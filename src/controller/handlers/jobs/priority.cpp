@@ -2,6 +2,7 @@
 // Source: slurm 22.05 priority_multifactor.c priority_p_get_priority_factors_list().
 #include <algorithm>
 
+#include "acct/qos_list.hpp"
 #include "handlers/access/privacy.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/clock.hpp"
@@ -84,7 +85,11 @@ wire::PriorityFactorsResponse factors_of_jobs(const state::ClusterState& state,
     std::ranges::sort(own, {}, [&](const model::Partition* each) {
       return std::pair(-int{each->priority_tier}, place_in(job.partition, each->name));
     });
-    for (const model::Partition* each : own) list.push_back(factors_of(scale, job, *each));
+    const std::vector<model::Job> choices =
+        job.state.pending() ? acct::in_each_qos(*state.books, job) : std::vector<model::Job>();
+    for (const model::Partition* each : own)
+      for (const model::Job& choice : choices.empty() ? std::span(&job, 1) : std::span(choices))
+        list.push_back(factors_of(scale, choice, *each));
   };
   state.pending.for_each([&](std::uint64_t, const auto& job) { return add(*job), true; });
   if (rule.flags & model::priority_flag::calculate_running)

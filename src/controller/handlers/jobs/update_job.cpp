@@ -198,7 +198,9 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
     if (senders_site_factor != kNoVal32) wish.site_factor = senders_site_factor;
   }
 
-  if (named.find('+') == named.npos) add_components(*snapshot, *targets);
+  const bool is_whole = c.config->sched_params.whole_hetjob && (wish.priority == 0 || wish.priority == kInfinite32);
+  if (is_whole) replace_by_leaders(*snapshot, *targets);
+  if (is_whole || named.find('+') == named.npos) add_components(*snapshot, *targets);
   for (const state::Target& target : *targets)  // each component has its own account
     if (!permits_managing(c, call, *snapshot, target)) co_return rc_answer(call, Errc::user_id_missing);
   add_ended_tasks(*snapshot, *targets);
@@ -266,8 +268,6 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   const bool lower = desc->priority != kNoVal32 && desc->priority != 0 && desc->priority != kInfinite32;
   if (lower && reply->code == Errc::success && !c.is_operator(call.uid))
     co_return rc_answer(call, Errc::prio_reset_fail);
-  if (const std::string warning = qos_list_warning(wish); !warning.empty())
-    script_message += (script_message.empty() ? "" : "\n") + warning;
   if (reply->code == Errc::success) co_return script_answer(call, Errc::success, script_message);
   co_return target_answer(c, call, named, *reply);
 }

@@ -126,9 +126,8 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     auto processing = process_buffer(c, *checked);
     if (const Result<void> taken = co_await processing; !taken) checked = fail(taken.error());
   }
-  const std::array warnings{ignored_options_warning(desc), qos_list_warning(desc)};
-  for (const std::string& warning : warnings)
-    if (checked && !warning.empty()) words += (words.empty() ? "" : "\n") + warning;
+  if (const std::string warning = ignored_options_warning(desc, *c.config); checked && !warning.empty())
+    words += (words.empty() ? "" : "\n") + warning;
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
 }

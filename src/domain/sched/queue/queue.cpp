@@ -9,6 +9,7 @@
 
 #include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
+#include "acct/qos_list.hpp"
 #include "base/crash_context.hpp"
 #include "sched/select/limits.hpp"
 #include "sched/types/fetch_ahead.hpp"
@@ -76,8 +77,9 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
 
 bool comes_before(const QueueEntry& a, const QueueEntry& b) {
   const bool a_apart = a.reservation == kNoReservation, b_apart = b.reservation == kNoReservation;
-  return std::tuple(a_apart, b.tier, b.priority, a.submitted, a.family.v, a.task, a.id.v, a.partition, a.reservation) <
-         std::tuple(b_apart, a.tier, a.priority, b.submitted, b.family.v, b.task, b.id.v, b.partition, b.reservation);
+  return std::tuple(a_apart, b.tier, b.priority, a.submitted, a.family.v, a.task, a.id.v, a.partition, a.reservation,
+                    a.qos_choice) < std::tuple(b_apart, a.tier, a.priority, b.submitted, b.family.v, b.task, b.id.v,
+                                               b.partition, b.reservation, b.qos_choice);
 }
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
@@ -183,17 +185,32 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
   queued.told_text = !job.state_desc.empty();
   queued.told_place = job.start_time || !job.sched_nodes.empty();
   if (job.het) ++components_;
+  if (books && !job.request->qos_list.empty())
+    if (auto choices = acct::in_each_qos(*books, job); !choices.empty()) {
+      queued.in_each_qos = std::make_unique<const std::vector<model::Job>>(std::move(choices));
+      queued.is_plain = false;
+    }
+  const std::size_t had = entries.size();
+  JobReason limited = JobReason::none;
+  for (std::uint8_t choice = 0; choice < queued.qos_count(); ++choice)
+    limited = add_entries(place, choice, cluster, settings, reservations, scale, books, entries);
+  if (entries.size() == had) queued.limited = limited;
+  if (queued.limited != JobReason::none) add_limited(place);
+  return place;
+}
+
+JobReason Queue::add_entries(std::uint32_t place, std::uint8_t qos_choice, const Cluster& cluster,
+                             const model::Settings& settings, const Reservable& reservations,
+                             const model::PriorityScale* scale, const acct::Books* books,
+                             std::vector<QueueEntry>& entries) {
+  QueuedJob& queued = jobs_[place];
+  const model::Job& job = queued.as(qos_choice);
   const auto where = reservations_of(job, reservations, books, settings, where_);
   const bool has_lost_qos =
       settings.accounting && books && job.qos != 0 && books->qos.size() != 0 && !books->qos.find(job.qos);
-  if (where.empty() || has_lost_qos) {
-    queued.limited = has_lost_qos ? JobReason::invalid_qos : JobReason::reservation;
-    add_limited(place);
-    return place;
-  }
+  if (where.empty() || has_lost_qos) return has_lost_qos ? JobReason::invalid_qos : JobReason::reservation;
   const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_place && !queued.throttled;
   JobReason limited = JobReason::part_config;  // if none of its partitions exists any more
-  const std::size_t had = entries.size();
   for_each_name(job.partition, [&](std::string_view name) {
     const std::size_t index = cluster.partition_index(name);
     if (index == cluster.partitions().size()) return;
@@ -207,7 +224,7 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
             job.qos);
       return;
     }
-    const Shape* shape = shapes_.find(*job.request, index, cluster, settings);
+    const Shape* shape = shapes_.find(*queued.job->request, index, cluster, settings);
     for (ReservationIndex reservation : where)
       entries.push_back({.reservation = reservation,
                          .tier = tier_in(job, *partition.config),
@@ -221,11 +238,10 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
                          .qos = job.qos,
                          .behind_already = behind_already && reservation == kNoReservation && !job.het,
                          .component = job.het.has_value(),
+                         .qos_choice = qos_choice,
                          .shape = shape});
   });
-  if (entries.size() == had) queued.limited = limited;
-  if (queued.limited != JobReason::none) add_limited(place);
-  return place;
+  return limited;
 }
 
 void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& cluster, const model::Settings& settings,
@@ -239,20 +255,23 @@ void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& clus
       QueuedJob& queued = jobs_[*place];
       remove_limited(queued);
       if (queued.job->het) --components_;
-      const auto where = reservations_of(*queued.job, reservations, books, settings, where_);
       for_each_name(queued.job->partition, [&](std::string_view name) {
         const std::size_t index = cluster.partition_index(name);
         if (index == cluster.partitions().size() || queued.limited != JobReason::none) return;
         const model::Partition& partition = *cluster.partitions()[index].config;
-        for (ReservationIndex reservation : where)
-          gone.push_back({.reservation = reservation,
-                          .tier = tier_in(*queued.job, partition),
-                          .priority = priority_in(scale, *queued.job, partition),
-                          .submitted = static_cast<std::uint32_t>(queued.job->submit_time.v),
-                          .family = family_of(*queued.job),
-                          .task = first_task_of(*queued.job),
-                          .id = queued.job->id,
-                          .partition = static_cast<std::uint32_t>(index)});
+        for (std::uint8_t choice = 0; choice < queued.qos_count(); ++choice) {
+          const model::Job& job = queued.as(choice);
+          for (ReservationIndex reservation : reservations_of(job, reservations, books, settings, where_))
+            gone.push_back({.reservation = reservation,
+                            .tier = tier_in(job, partition),
+                            .priority = priority_in(scale, job, partition),
+                            .submitted = static_cast<std::uint32_t>(job.submit_time.v),
+                            .family = family_of(job),
+                            .task = first_task_of(job),
+                            .id = job.id,
+                            .partition = static_cast<std::uint32_t>(index),
+                            .qos_choice = choice});
+        }
       });
       queued = {};
       free_.push_back(*place);

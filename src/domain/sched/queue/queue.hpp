@@ -54,6 +54,10 @@ class Shapes {
 /// A pending job that is neither held nor waits for other jobs.
 struct QueuedJob {
   const model::Job* job = nullptr;  // of Queue::pending(); null: free place
+  std::unique_ptr<const std::vector<model::Job>> in_each_qos;  // null: it requests one
+  /// The job as an entry with that QueueEntry::qos_choice has it.
+  const model::Job& as(std::uint8_t qos_choice) const { return in_each_qos ? (*in_each_qos)[qos_choice] : *job; }
+  std::uint8_t qos_count() const { return in_each_qos ? static_cast<std::uint8_t>(in_each_qos->size()) : 1; }
   // of the job, so that a pass over a long queue need not fetch it from memory
   JobId id;
   bool throttled = false;  // an array with "%N"
@@ -71,7 +75,7 @@ struct QueuedJob {
   bool told_place = false;  // an expected start or nodes
 };
 
-/// A queued job in one of its partitions, and in one of its reservations or none.
+/// A queued job in one of its partitions and QOS, and in one of its reservations or none.
 struct QueueEntry {
   ReservationIndex reservation = kNoReservation;
   std::uint32_t tier = 0, priority = 0;
@@ -84,6 +88,7 @@ struct QueueEntry {
   std::uint32_t qos = 0;
   bool behind_already = false;   // told of nothing but jobs ahead of it: being so still is no news
   bool component = false;        // of a heterogeneous job, considered in the turn of its first one
+  std::uint8_t qos_choice = 0;   // the position of `qos` in the job's list
   const Shape* shape = nullptr;  // null: unreadable request
 };
 
@@ -135,6 +140,11 @@ class Queue {
   std::uint32_t add(const model::Job& job, const Cluster& cluster, const model::Settings& settings,
                     const Reservable& reservations, const model::PriorityScale* scale, const acct::Books* books,
                     std::vector<QueueEntry>& entries);
+  /// The entries of one of its QOS. Returns what keeps it out of a partition or reservation, if anything does.
+  model::JobReason add_entries(std::uint32_t place, std::uint8_t qos_choice, const Cluster& cluster,
+                               const model::Settings& settings, const Reservable& reservations,
+                               const model::PriorityScale* scale, const acct::Books* books,
+                               std::vector<QueueEntry>& entries);
 
   PersistentMap<model::Job> pending_;
   std::vector<QueuedJob> jobs_;

@@ -145,6 +145,9 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
   keep_fit_nodes(shape, cluster);
   if (has_named_nodes_alone(shape)) shape.nodes = shape.required;
   FLURM_TRY(shape.licenses, model::parse_licenses(request.licenses));
+  for (const model::ResourceHierarchy& hierarchy : settings.resources)
+    if (auto wanted = shape.licenses.extract(hierarchy.name); wanted && wanted.mapped() != 0)
+      shape.hierarchical.insert(std::move(wanted));
   return shape;
 }
 

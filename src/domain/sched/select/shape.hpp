@@ -25,7 +25,7 @@ struct Shape {
   std::vector<Bitmap> alternatives;  // all nodes from one of these, when there are any
   std::vector<Constraint::Counted> counted;
   bool counted_apart = false;
-  model::Licenses licenses;
+  model::Licenses licenses, hierarchical;
   /// One way to fulfil a constraint by rebooting.
   struct Boot {
     std::string features;   // the changeable ones

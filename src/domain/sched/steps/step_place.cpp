@@ -677,6 +677,8 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
       return fail(Errc::bad_thread_per_core, "--threads-per-core={} exceeds the job's {}", r.threads_per_core, most);
   }
   if (r.pn_min_memory == model::kMemoryPerCpu || r.pn_min_memory == kNoVal64) r.pn_min_memory = 0;
+  // srun inherits the job's first size from its environment.
+  if (allocation.reduced_memory_mib != 0 && r.pn_min_memory > allocation.reduced_memory_mib) r.pn_min_memory = 0;
   if ((r.task_dist & dist::base_mask) == dist::unknown && r.pn_min_memory == 0)
     r.task_dist = (r.task_dist & ~dist::base_mask) | dist::block;
   if (!known_distribution(r.task_dist)) return fail(Errc::bad_dist, "unknown task distribution {:#x}", r.task_dist);

@@ -195,10 +195,8 @@ void Inventory::remove(const model::Job& job) {
 
 void Inventory::count(const model::Job& job, bool running) {
   if (job.state.completing()) return;
-  if (running)
-    licenses_.take(job.licenses());
-  else
-    licenses_.give_back(job.licenses());
+  for (const std::string* list : {&job.licenses(), &job.layer_licenses()})
+    running ? licenses_.take(*list) : licenses_.give_back(*list);
   if (job.array) running_tasks_[job.array->array_job.v] += running ? 1u : ~0u;
 }
 

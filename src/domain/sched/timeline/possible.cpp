@@ -79,7 +79,8 @@ Result<void> knows_names(const model::JobRequest& request, const Cluster& cluste
   FLURM_TRY_VOID(check_names(request, cluster, settings));
   FLURM_TRY_VOID(check_batch_features(request));
   if (request.licenses.empty()) return {};
-  return model::check_license_request(request.licenses, cluster.licenses(), cluster.allows_zero_licenses());
+  FLURM_TRY(const std::string ordinary, model::ordinary_licenses(request.licenses, settings.resources));
+  return model::check_license_request(ordinary, cluster.licenses(), cluster.allows_zero_licenses());
 }
 
 Result<std::uint32_t> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,

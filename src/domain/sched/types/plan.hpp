@@ -68,6 +68,8 @@ struct Placement {
   std::uint32_t time_limit = kNoVal32;  // minutes; with less than it asked for (--time-min) it delays nobody
   std::string boot_features;            // that some of its nodes have to be rebooted for
   std::string license_choice;           // Allocation::license_choice
+  std::string layer_licenses;           // Allocation::layer_licenses
+  std::uint32_t qos = 0;                // of a job that requests several; else 0
   bool operator==(const Placement&) const = default;
 };
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "acct/qos_list.hpp"
 #include "state/accounting.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -71,6 +72,8 @@ bool settle(const ClusterState& state, Job& job) {
   if (!assoc) assoc = assoc_for(books, state.settings.cluster_name, *job.request, job.partition);
   job.assoc = assoc ? assoc->id : 0;
   const bool enforces_qos = state.settings.enforce & model::enforce_flag::qos;
+  if (!books.qos.find(job.qos))
+    if (auto others = acct::in_each_qos(books, job); !others.empty()) job = std::move(others.front());
   if (!books.qos.find(job.qos)) {
     // Without enforcement, the ID of the deleted QOS tells the job from one that never had any.
     constexpr std::uint16_t kKeepsDeletedQos = 17;

@@ -7,6 +7,7 @@
 #include "state/cloud_places.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/licenses.hpp"
 #include "state/features.hpp"
 #include "state/format.hpp"
 #include "state/node_selection.hpp"
@@ -175,7 +176,9 @@ Result<void> resolve_partition(const ClusterState& state, model::Partition& part
 
 Reply apply_to(ClusterState& state, const Configure& command) {
   const bool reported = reporting(state);
+  const bool changes_layers = state.settings.resources != command.settings.resources;
   state.settings = command.settings;
+  if (changes_layers) recount_all_layers(state);
   if (command.audit_limits && state.format >= audit::kFirstFormat) {
     state.audit_trail.limits = *command.audit_limits;
     audit::enforce_limits(state.audit_trail, state.now);

@@ -25,6 +25,7 @@ Reply apply_to(ClusterState& state, const TopJobs& command);
 Reply apply_to(ClusterState& state, const UseFormat& command);
 Reply apply_to(ClusterState& state, const SetDrain& command);
 Reply apply_to(ClusterState& state, const ResetTime& command);
+Reply apply_to(ClusterState& state, const MemoryReduced& command);
 Reply apply_to(ClusterState& state, const PutReservation& command);
 Reply apply_to(ClusterState& state, const DeleteReservation& command);
 Reply apply_to(ClusterState& state, const AddNodes& command);

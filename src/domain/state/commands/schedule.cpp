@@ -1,6 +1,7 @@
 // state/commands/schedule.cpp — the planner's decisions take effect, as far as they still fit.
 #include <algorithm>
 
+#include "acct/qos_list.hpp"
 #include "base/crash_context.hpp"
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
@@ -171,12 +172,22 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
     found = state.array_task(found->array->array_job, start.task);
     if (!found || (found->array->task == kNoVal32 && found->id != start.job)) return {};
   }
+  std::optional<Job> in_chosen_qos;
+  if (start.qos != 0 && start.qos != found->qos) {
+    std::vector<Job> choices = acct::in_each_qos(*state.books, *found);
+    const auto chosen = std::ranges::find(choices, start.qos, &Job::qos);
+    if (chosen == choices.end()) return {};
+    found = &in_chosen_qos.emplace(std::move(*chosen));
+  }
   if (!eligible(state, *found) || found->misses_deadline(state.now) || !fits(state, *found, start)) return {};
   if (found->array && found->array->task == kNoVal32 && start.task == kNoVal32) return {};
   if (!requests_license_choice(*found, start.license_choice)) return {};
   const auto ports = find_job_ports(state, found->request->resv_port_cnt, start.shares);
-  const auto channel = find_imex_channel(state);
-  if (!ports || !channel) {
+  std::vector<std::string> names;
+  for (const model::NodeShare& share : start.shares) names.push_back(state.node(share.node)->config.name);
+  const auto segments = channel_segments(state, *found->request, *state.partition(start.partition), names);
+  const auto channels = find_imex_channels(state, std::max<std::size_t>(segments.size(), 1));
+  if (!ports || !channels) {
     const JobReason reason = ports ? JobReason::imex_channels : JobReason::mpi_ports_busy;
     if (found->reason != reason) edit_job(state, found->id, [&](Job& job) { job.reason = reason; });
     return {};
@@ -190,14 +201,15 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   allocation->whole_node = start.whole_node;
   allocation->license_choice = start.license_choice;
   allocation->resv_ports = ports->text;
-  allocation->imex_channel = *channel;
+  allocation->layer_licenses = start.layer_licenses;
+  if (!channels->empty()) allocation->imex_channel = channels->front();
+  for (std::size_t i = 0; i < segments.size(); ++i) allocation->segment_channels.push_back({(*channels)[i], segments[i]});
   state.last_step_port = ports->last_given;
-  std::vector<std::string> names;
-  for (const model::NodeShare& share : start.shares) names.push_back(state.node(share.node)->config.name);
   allocation->nodes = compress_hosts_sorted(names);
   const bool boots =
       std::ranges::any_of(start.shares, [&](const model::NodeShare& share) { return state.node(share.node)->asleep(); });
   edit_job(state, id, [&](Job& job) {
+    if (in_chosen_qos) job = acct::in_qos(job, *state.books->qos.find(start.qos));
     job.started_by = started_by(job, start.backfilled);
     if (is_deferred(state, job)) job.eligible_time = state.now;
     const bool launch_waits = state.settings.controller_prolog || job.request->reboot == 1 || boots || job.buffer;

@@ -15,9 +15,11 @@
 #include "state/edit.hpp"
 #include "state/federation.hpp"
 #include "state/format.hpp"
+#include "state/job_features.hpp"
 #include "state/job_history_rules.hpp"
 #include "state/placement_rules.hpp"
 #include "state/priority.hpp"
+#include "state/licenses.hpp"
 #include "state/reservations.hpp"
 #include "state/resize.hpp"
 #include "state/time_limit.hpp"
@@ -88,6 +90,7 @@ void change_request(JobRequest& r, const UpdateJobs& c) {
       if (member(c)) member(r) = *member(c);
   });
   if (c.dependency_text) r.dependency = *c.dependency_text;
+  if (c.qos) r.qos_list.clear();
   if (c.min_nodes) r.node_counts = "";
   if ((c.min_nodes || c.req_nodes) && model::follows(r, model::ClientRule::node_list_is_a_choice) &&
       !model::lists_nodes_of_tasks(r))
@@ -322,6 +325,18 @@ Errc update_with_size(ClusterState& state, JobId id, const UpdateJobs& c, Shared
   return code;
 }
 
+/// The same for less memory.
+Errc update_with_memory(ClusterState& state, JobId id, const UpdateJobs& c, Shared& shared) {
+  const ClusterState before = state;
+  UpdateJobs others = c;
+  others.pn_min_memory.reset();
+  Errc code = update(state, id, others, shared);
+  if (code == Errc::success && state.job(id)->state.running())
+    code = order_less_memory(state, *state.job(id), *c.pn_min_memory);
+  if (code != Errc::success) roll_back(state, before);
+  return code;
+}
+
 /// An end that is moved moves the time limit by whole minutes.
 void set_end_time(Job& job, TimeS end) {
   const std::int64_t moved_s = end - job.end_time;
@@ -340,6 +355,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   // It is ahead of all other jobs, and would stay there with a larger request.
   if (state.format >= kRestrictsUserUpdates && !c.by_operator && job.state.has(model::job_flag::expediting))
     return Errc::not_supported;
+  if (c.pn_min_memory && job.state.running() && state.format >= kReducesMemory)
+    return update_with_memory(state, id, c, shared);
   if ((c.min_nodes || c.req_nodes) && (job.state.running() || job.state.suspended()))
     return update_with_size(state, id, c, shared);
   if (only_pending(c) && (!job.state.pending() || job.runs_elsewhere())) return Errc::job_not_pending;
@@ -369,6 +386,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (request->max_nodes != 0 && request->max_nodes != kNoVal32 && request->max_nodes < request->min_nodes)
     return Errc::invalid_node_count;
   job.request = request;
+  if (c.licenses) recount_layers(state, job);
   if (c.reservation) {
     if (!job.state.pending() && !job.state.running()) return Errc::job_not_pending_nor_running;
     const std::string& partitions =

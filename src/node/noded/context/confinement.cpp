@@ -5,6 +5,7 @@
 
 #include "base/sluid.hpp"
 #include "conf/confinement.hpp"
+#include "exec/cgroup_memory.hpp"
 #include "noded/context/node_context.hpp"
 #include "noded/resources/gres_environment.hpp"
 
@@ -70,6 +71,7 @@ void confine(exec::StepLaunch& plan, const wire::Cred& cred, bool oom_kill_step,
   if (wanted.memory) {
     const std::uint64_t node_mib = setup.settings.real_memory_mib;
     out.job = memory_limits(cgroup, job_memory_mib(cred, setup.facts.node_name), node_mib);
+    if (!setup.config.sched_params.permit_job_expansion) exec::keep_lower_job_memory(out.path, out.job);
     out.step = memory_limits(cgroup, plan.memory_mib, node_mib);
     out.swappiness = cgroup.memory_swappiness;
     out.oom_kill_step = oom_kill_step;

@@ -47,6 +47,7 @@ struct NodeJob {
   std::map<StepName, std::set<std::uint32_t>> ended_ranks;   ///< StepReports': nodes whose end is known here
   Condition changed;                   ///< notified whenever anything above changes
   UsageHistory usage;
+  std::uint64_t reduced_memory_mib = 0;  ///< its limit, once the controller has lowered it
 
   std::uint32_t id() const { return facts.job_id; }
   /// For a step that has no supervisor yet, or any more: the credential's where there is one.

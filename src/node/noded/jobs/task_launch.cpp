@@ -11,6 +11,7 @@
 #include "noded/context/device_plan.hpp"
 #include "noded/jobs/launcher.hpp"
 #include "noded/launch_spec/launch_bounds.hpp"
+#include "noded/launch_spec/step_description.hpp"
 #include "noded/launch_spec/x11.hpp"
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/gres_environment.hpp"
@@ -226,6 +227,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep&
   auto enclosing = in_container(std::move(*plan), order.container);
   plan = co_await enclosing;
   if (!plan) co_return fail(plan.error());
+  describe_step(*plan, debug_level_of(order, version));
   auto supervising = supervise(job, std::move(*plan));
   auto link = co_await supervising;
   // srun exits with 0 if it learns of a failed launch only after this response.

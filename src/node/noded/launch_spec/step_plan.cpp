@@ -16,6 +16,7 @@
 #include "noded/launch_spec/multi_prog.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/profile_plan.hpp"
+#include "noded/launch_spec/step_description.hpp"
 #include "noded/launch_spec/step_names.hpp"
 #include "noded/launch_spec/step_tree.hpp"
 #include "wire/k12.hpp"
@@ -148,11 +149,10 @@ exec::TaskStream stream_of(const std::string& wanted, const exec::OutputNames& n
   return {StreamKind::file, exec::expand_output_pattern(wanted, names)};
 }
 
-/// What slurmstepd says first to whom it says more than errors (srun --slurmd-debug). srun counts levels from that of
-/// errors until 22.05, from zero since. (slurm 22.05 slurmstepd/mgr.c, _slurmd_job_log_init; 23.02 api/step_launch.c)
+/// What slurmstepd says first to whom it says more than errors (slurm 22.05 slurmstepd/mgr.c, _slurmd_job_log_init).
 std::string opening_line(const wire::LaunchTasks& order, const conf::Config& config, std::uint16_t version) {
-  constexpr std::size_t kFatal = 1, kError = 2, kVerbose = 4, kMost = 7;  // debug3
-  const std::size_t level = std::min(order.slurmd_debug + (version < wire::v23_02 ? kError : 0), kMost);
+  constexpr std::size_t kFatal = 1, kVerbose = 4, kMost = 7;  // debug3
+  const std::size_t level = std::min(debug_level_of(order, version), kMost);
   if (level < kVerbose) return {};
   const std::size_t syslog = config.slurmd_syslog_debug > kMost ? kFatal : config.slurmd_syslog_debug;
   return fmt::format("slurmstepd: debug levels are stderr='{}', logfile='{}', syslog='{}'", conf::log_level_word(level),
@@ -317,10 +317,7 @@ Result<exec::StepLaunch> plan_task_step(const VerifiedStep& step, const wire::La
   exec::Environment env = step_environment(order, plan.user, facts, place, version);
   FLURM_TRY_VOID(plan_mpi(plan, step, order, settings.mpi, config, facts, env));
   export_oom_kill_step(env, order.oom_kill_step, version >= wire::v24_11, config);
-  if (const std::string levels = opening_line(order, config, version); !levels.empty()) {
-    add_opening(plan, levels);
-    warn_of_option(plan, "the output of --slurmd-debug is");
-  }
+  if (const std::string levels = opening_line(order, config, version); !levels.empty()) add_opening(plan, levels);
   warn_of_launch_options(plan, order);
   plan.terminal = terminal_of(order, env);
   plan.spank = spank_of(order, facts, settings);

@@ -4,6 +4,9 @@
 #include <vector>
 
 #include "base/log.hpp"
+#include "conf/confinement.hpp"
+#include "exec/cgroup_memory.hpp"
+#include "noded/context/confinement.hpp"
 #include "noded/launch_spec/step_plan.hpp"
 
 namespace flurm::noded {
@@ -14,9 +17,47 @@ void JobMemoryLimit::enforce() {
   if (!config.job_acct_gather_params.over_memory_kill || config.sched_params.permit_job_expansion) return;
   for (const auto& [id, job] : node_.jobs.all()) {
     if (job->terminating || job->running_steps() < 2 || !job->facts.credential) continue;
-    const std::uint64_t mib = job_memory_mib(*job->facts.credential, node_.setup.facts.node_name);
+    const std::uint64_t mib = job->reduced_memory_mib != 0
+                                  ? job->reduced_memory_mib
+                                  : job_memory_mib(*job->facts.credential, node_.setup.facts.node_name);
     if (mib != 0 && checking_.insert(id).second) io::spawn(check_job(*this, job, mib << 20));
   }
+}
+
+NodeJobPtr JobMemoryLimit::contained_job(std::uint32_t job_id) const {
+  NodeJobPtr job = node_.jobs.find(job_id);
+  return job && !job->terminating && job->steps.contains(kExternStep) ? job : nullptr;
+}
+
+io::Task<Result<std::uint64_t>> JobMemoryLimit::used_mib(std::uint32_t job_id) {
+  const NodeJobPtr job = contained_job(job_id);
+  if (!job) co_return fail(Errc::invalid_job_id);
+  if (node_.setup.config.job_acct_gather_type == "jobacct_gather/none") co_return 0;
+  std::vector<StepLink::Ptr> links;
+  for (const auto& [id, link] : job->steps)
+    if (!link->over()) links.push_back(link);
+  std::uint64_t bytes = 0;
+  for (const StepLink::Ptr& link : links) {
+    auto asking = link->ask(exec::StepFrame::query);
+    const auto reply = co_await asking;
+    if (reply && reply->state)
+      bytes += reply->state->usage.rss_total_bytes;
+    else if (!link->over())
+      co_return 0;  // a partial sum would lead to too low a limit
+  }
+  co_return (bytes >> 20) + 1;
+}
+
+Result<void> JobMemoryLimit::reduce(std::uint32_t job_id, std::uint64_t mib) {
+  const NodeJobPtr job = contained_job(job_id);
+  if (!job) return fail(Errc::invalid_job_id);
+  if (mib == 0) return fail(Errc::invalid_task_memory);
+  const StepSettings& settings = node_.setup.settings;
+  if (const auto& path = job->steps[kExternStep]->state().cgroup;
+      path && conf::confinement_of(node_.setup.config, settings.cgroup).memory)
+    FLURM_TRY_VOID(exec::lower_job_memory(*path, memory_limits(settings.cgroup, mib, settings.real_memory_mib)));
+  if (job->reduced_memory_mib == 0 || mib < job->reduced_memory_mib) job->reduced_memory_mib = mib;
+  return {};
 }
 
 io::Task<void> JobMemoryLimit::check_job(JobMemoryLimit& self, NodeJobPtr job, std::uint64_t limit_bytes) {
@@ -31,7 +72,8 @@ io::Task<void> JobMemoryLimit::check_job(JobMemoryLimit& self, NodeJobPtr job, s
     if (!reply || !reply->state) continue;
     std::uint64_t of_step = 0;
     for (const exec::TaskState& task : reply->state->tasks) of_step += task.exited ? 0 : task.usage.rss_total_bytes;
-    if (of_step <= limit_bytes) used_bytes += of_step;  // otherwise flurmstepd kills that step, and the job goes on
+    // Otherwise flurmstepd kills that step, and the job goes on. It does not know of a reduction.
+    if (of_step <= limit_bytes || job->reduced_memory_mib != 0) used_bytes += of_step;
   }
   if (used_bytes > limit_bytes && !job->terminating) {
     log(Level::warn, "noded.job_over_memory",

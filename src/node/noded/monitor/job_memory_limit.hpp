@@ -1,4 +1,4 @@
-// noded/monitor/job_memory_limit.hpp — OverMemoryKill for a job as a whole; each flurmstepd limits only its own step.
+// noded/monitor/job_memory_limit.hpp — the memory of a job as a whole; each flurmstepd limits only its own step.
 // Source: slurm 26.05 src/slurmd/slurmd/job_mem_limit.c.
 #pragma once
 #include <set>
@@ -16,7 +16,15 @@ class JobMemoryLimit {
   /// is called for pings and health checks.
   void enforce();
 
+  /// The resident memory of the job's steps, in MiB; 0 if it is not measured. Errors: invalid_job_id.
+  io::Task<Result<std::uint64_t>> used_mib(std::uint32_t job_id);
+
+  /// Lowers the limit of a job that has an extern step here. Errors: invalid_job_id, invalid_task_memory, and as
+  /// exec::lower_job_memory().
+  Result<void> reduce(std::uint32_t job_id, std::uint64_t mib);
+
  private:
+  NodeJobPtr contained_job(std::uint32_t job_id) const;
   static io::Task<void> check_job(JobMemoryLimit& self, NodeJobPtr job, std::uint64_t limit_bytes);
 
   NodeContext& node_;

@@ -1,0 +1,121 @@
+// leader/memory_reduction.cpp — the part of Effects that lowers the memory limit of a running job on its nodes.
+// Source: slurm 26.05 src/slurmd/slurmstepd/slurmstepd.c _mem_auto_reduce().
+#include <algorithm>
+
+#include "io/clock.hpp"
+#include "leader/effects.hpp"
+#include "wire/msg/job_memory.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+constexpr std::int64_t kMemoryPollS = 5;
+constexpr unsigned kMemoryTriesMax = 8;
+
+bool has_allocation(const std::shared_ptr<const model::Job>& job) {
+  return job && (job->state.running() || job->state.suspended());
+}
+
+Errc code_of(const Result<rpc::Response>& response) {
+  if (!response || !response->is<wire::ReturnCode>()) return Errc::error;
+  return static_cast<Errc>(response->as<wire::ReturnCode>().return_code);
+}
+
+wire::StepId whole_job(const model::Job& job) {
+  wire::StepId id;
+  id.job_id = job.id;
+  id.sluid = job.sluid;
+  return id;
+}
+
+/// The use with its margin, but at least a tenth of the allocation. 0 if that is no reduction.
+std::uint32_t limit_for_use(const model::Job& job, std::uint64_t used_mib) {
+  const std::uint64_t allocated = job.allocation->most_memory_mib();
+  const std::uint64_t with_margin = std::min(used_mib, allocated) * (100U + job.request->mem_update_margin) / 100;
+  const std::uint64_t limit = std::max(with_margin, allocated / 10);
+  return limit < allocated && limit < kNoVal32 ? static_cast<std::uint32_t>(limit) : 0;
+}
+
+}  // namespace
+
+io::Task<> Effects::reduce_memory(state::Effect effect) {
+  const std::uint64_t epoch = leadership_epoch_;
+  auto launch = launched(effect);
+  co_await launch;
+  state::MemoryReduced result{.effect = effect.id, .mib = effect.as<state::effect::ReduceMemory>().mib};
+  if (result.mib == 0) {
+    auto measuring = measured_memory_limit(effect);
+    result.mib = co_await measuring;
+  }
+  const auto job = job_of(*context_.replica.snapshot(), effect);
+  if (result.mib == 0 || !has_allocation(job)) {
+    if (epoch != leadership_epoch_ || !open_effect(*context_.replica.snapshot(), effect)) co_return;
+    auto closing = done(effect);
+    co_await closing;
+    co_return;
+  }
+  const wire::UpdateJobMem order{.step_id = whole_job(*job), .job_mem_per_node = result.mib};
+  const std::string body = codec::pack(order, wire::v26_05);
+  for (const model::NodeId node : nodes_of(*job)) {
+    auto asking = ask_job_node(effect, node, wire::MsgType::REQUEST_UPDATE_JOB_MEM, body);
+    const Result<rpc::Response> response = co_await asking;
+    if (epoch != leadership_epoch_) co_return;
+    if (code_of(response) == Errc::success) continue;
+    const auto failed = context_.replica.snapshot()->nodes.get(node);
+    result.failed_node = failed ? failed->config.name : "?";
+    break;
+  }
+  log(result.failed_node.empty() ? Level::info : Level::warn, "job.memory_reduced",
+      {{"job_id", effect.job.v}, {"memory_mib", result.mib}, {"failed_node", result.failed_node}});
+  auto reporting = propose(std::move(result));
+  co_await reporting;
+}
+
+io::Task<std::uint32_t> Effects::measured_memory_limit(state::Effect effect) {
+  const std::uint64_t epoch = leadership_epoch_;
+  std::shared_ptr<const model::Job> job;
+  for (;;) {
+    job = job_of(*context_.replica.snapshot(), effect);
+    if (epoch != leadership_epoch_ || !has_allocation(job)) co_return 0;
+    // A suspended job may not have reached its usual size.
+    const TimeS due = job->start_time + job->suspended_s + std::int64_t{job->request->mem_update_delay} * 60;
+    const std::int64_t left_s = job->state.suspended() ? kMemoryPollS : due - io::now();
+    if (left_s <= 0) break;
+    auto pause = rest(static_cast<std::uint64_t>(std::min(left_s, kMemoryPollS)) * 1000);
+    co_await pause;
+  }
+  const std::string body = codec::pack(wire::JobMemUsageRequest{whole_job(*job)}, wire::v26_05);
+  std::uint64_t most_mib = 0;
+  for (const model::NodeId node : nodes_of(*job)) {
+    auto asking = ask_job_node(effect, node, wire::MsgType::REQUEST_JOB_MEM_USAGE, body);
+    const Result<rpc::Response> response = co_await asking;
+    const bool is_usage = response && response->is<wire::JobMemUsageResponse>();
+    const std::uint64_t mib = is_usage ? response->as<wire::JobMemUsageResponse>().mem_usage : 0;
+    if (mib == 0) {
+      log(Level::warn, "job.memory_unknown", {{"job_id", effect.job.v}});
+      co_return 0;
+    }
+    most_mib = std::max(most_mib, mib);
+  }
+  co_return limit_for_use(*job, most_mib);
+}
+
+io::Task<Result<rpc::Response>> Effects::ask_job_node(state::Effect effect, model::NodeId id, wire::MsgType type,
+                                                      std::string body) {
+  const std::uint64_t epoch = leadership_epoch_;
+  for (unsigned attempt = 0;; ++attempt) {
+    const auto state = context_.replica.snapshot();
+    const model::Node* node = state->node(id);
+    if (epoch != leadership_epoch_ || !has_allocation(job_of(*state, effect)) || !node ||
+        node_version(*node) < wire::v26_05)
+      co_return fail(Errc::not_supported);
+    auto asking = delivery_.ask(*node, type, body);
+    Result<rpc::Response> response = co_await asking;
+    // Until its prolog has ended, the node has no extern step for the job.
+    if ((response && code_of(response) != Errc::invalid_job_id) || attempt == kMemoryTriesMax) co_return response;
+    auto pause = rest(backoff_ms(attempt));
+    co_await pause;
+  }
+}
+
+}  // namespace flurm::ctld

@@ -1,0 +1,132 @@
+// sched/pass_layers.cpp — hierarchical resources in a pass: a job's shape is narrowed to the nodes whose layers have
+// enough free.
+#include <algorithm>
+#include <numeric>
+
+#include "sched/pass.hpp"
+
+namespace flurm::sched {
+namespace {
+
+using HierarchyMode = model::ResourceHierarchy::Mode;
+
+Shape shape_within(Shape shape, const Bitmap& nodes) {
+  shape.nodes &= nodes;
+  for (Bitmap& alternative : shape.alternatives) alternative &= nodes;
+  for (Shape::Boot& boot : shape.boots) boot.nodes &= nodes;
+  if (shape.ready.size() != 0) shape.ready &= nodes;
+  for (auto* variant : {&shape.unbooted, &shape.anywhere, &shape.preferred})
+    if (*variant) *variant = std::make_shared<const Shape>(shape_within(**variant, nodes));
+  return shape;
+}
+
+/// A layer of a per-node resource that has enough for only so many of a job's nodes.
+struct TightLayer {
+  const Bitmap* nodes;
+  std::uint64_t room;
+};
+
+/// Keeps as many nodes as the layers have room for, in the given order. Any choice among those then fits.
+void keep_within_room(std::vector<TightLayer> layers, const std::vector<NodeIndex>& order, Bitmap& nodes) {
+  std::vector<std::vector<TightLayer*>> above(nodes.size());
+  for (TightLayer& layer : layers) layer.nodes->for_each([&](std::size_t node) { above[node].push_back(&layer); });
+  for (const NodeIndex node : order) {
+    if (std::ranges::any_of(above[node], [](const TightLayer* layer) { return layer->room == 0; }))
+      nodes.clear(node);
+    else
+      for (TightLayer* layer : above[node]) --layer->room;
+  }
+}
+
+}  // namespace
+
+const std::vector<Bitmap>& Pass::nodes_of_layers(const model::ResourceHierarchy& hierarchy) {
+  const auto [at, added] = layer_nodes_.try_emplace(&hierarchy);
+  if (added)
+    for (const auto& layer : hierarchy.layers)
+      at->second.push_back(cluster_.nodes_of(layer.nodes).value_or(Bitmap(cluster_.size())));
+  return at->second;
+}
+
+std::uint64_t Pass::free_in_layer(const QueueEntry& entry, const LicensePool& pool, const std::string& layer) const {
+  const TimeS until = now_ + duration_s(job_of(entry).time_limit, &partition_of(entry));
+  const std::uint64_t reserved =
+      reservations_.empty() ? 0 : reservations_.licenses_kept(claim_of(entry, *entry.shape), layer, now_, until);
+  const auto free = static_cast<std::uint64_t>(std::max<std::int64_t>(pool.available(layer), 0));
+  return free - std::min(free, reserved);
+}
+
+std::vector<NodeIndex> Pass::most_promising_first(const QueueEntry& entry, const Bitmap& nodes) {
+  const Shape& shape = *entry.shape;
+  const ReservationAccess access = access_for(entry, shape);
+  std::vector<NodeIndex> order;
+  nodes.for_each([&](std::size_t node) { order.push_back(static_cast<NodeIndex>(node)); });
+  std::ranges::stable_sort(order, {}, [&](NodeIndex node) {
+    const bool is_required = shape.required.size() != 0 && shape.required.test(node);
+    const bool is_open = access.key == 0 || access.closed != ReservationAccess::Closed::no || access.nodes.test(node);
+    return std::tuple(!is_required, !inventory_.usable().test(node), !is_open, !available_.test(node),
+                      usage_.at(node).jobs, cluster_.node(node).weight);
+  });
+  return order;
+}
+
+Bitmap Pass::nodes_with_resources(const QueueEntry& entry) {
+  const Shape& shape = *entry.shape;
+  Bitmap nodes = shape.nodes;
+  std::vector<TightLayer> tight;
+  for (const auto& [name, count] : shape.hierarchical) {
+    const model::ResourceHierarchy& hierarchy = *model::find_hierarchy(inventory_.settings().resources, name);
+    const std::vector<Bitmap>& layers = nodes_of_layers(hierarchy);
+    Bitmap served(cluster_.size());
+    for (std::size_t i = 0; i < layers.size(); ++i) {
+      const std::uint64_t room = free_in_layer(entry, licenses_, hierarchy.license_of(hierarchy.layers[i])) / count;
+      if (room != 0) served |= layers[i];
+      if (room == 0 && hierarchy.mode != HierarchyMode::one_layer) nodes.and_not(layers[i]);
+      if (room != 0 && hierarchy.mode == HierarchyMode::per_node &&
+          room < std::min<std::uint64_t>(shape.demand.max_nodes, layers[i].count()))
+        tight.push_back({&layers[i], room});
+    }
+    nodes &= served;
+  }
+  if (!tight.empty()) keep_within_room(std::move(tight), most_promising_first(entry, nodes), nodes);
+  return nodes;
+}
+
+const Shape* Pass::within_layers(const QueueEntry& entry) {
+  if (entry.shape->hierarchical.empty()) return entry.shape;
+  const std::uint32_t minutes = reservations_.empty() ? 0 : job_of(entry).time_limit;
+  LayeredShape& known = layered_[{entry.shape, entry.reservation, minutes}];
+  if (std::exchange(known.starts, started_.size()) == started_.size()) return known.fits ? known.shape : nullptr;
+  if (const Bitmap nodes = nodes_with_resources(entry); !known.shape || known.shape->nodes != nodes) {
+    known.shape =
+        nodes == entry.shape->nodes ? entry.shape : &layered_shapes_.emplace_back(shape_within(*entry.shape, nodes));
+    // A job that fits nowhere at all gets the usual reason for that.
+    known.fits = placer_.possible(*known.shape, nodes) || !placer_.possible(*entry.shape, entry.shape->nodes);
+  }
+  return known.fits ? known.shape : nullptr;
+}
+
+std::optional<model::Licenses> Pass::layers_for(const QueueEntry& entry, const Holding& holding,
+                                                const LicensePool& pool) {
+  model::Licenses taken;
+  for (const auto& [name, count] : entry.shape->hierarchical) {
+    const model::ResourceHierarchy& hierarchy = *model::find_hierarchy(inventory_.settings().resources, name);
+    const std::vector<Bitmap>& layers = nodes_of_layers(hierarchy);
+    const auto nodes_in = [&](std::size_t layer) {
+      return std::ranges::count_if(holding.shares, [&](const Share& share) { return layers[layer].test(share.node); });
+    };
+    const auto has = [&](const std::string& layer, std::uint64_t wanted) {
+      return free_in_layer(entry, pool, layer) >= wanted;
+    };
+    if (!model::take_from_layers(hierarchy, count, nodes_in, has, taken)) return std::nullopt;
+  }
+  return taken;
+}
+
+bool Pass::take_layers(const QueueEntry& entry, const Holding& holding, LicensePool& pool) {
+  const auto layers = layers_for(entry, holding, pool);
+  if (layers) pool.take(*layers);
+  return layers.has_value();
+}
+
+}  // namespace flurm::sched
