@@ -20,7 +20,6 @@ using exec::StepStage;
 constexpr std::size_t kConnectionsMax = 8, kClientsMax = 64;
 constexpr std::uint64_t kDrainWhenKilledMs = 5'000;
 constexpr int kAttachConnectMs = 2'000;
-constexpr std::uint64_t kStopDelayMs = 2000;  // MPI daemons stop their tasks on SIGTSTP before the rest is stopped
 
 /// Signals that only say why; nothing is delivered for them.
 bool only_announces(std::uint16_t signal) {
@@ -252,7 +251,7 @@ Errc Supervisor::suspend() {
   if (suspended_) return Errc::node_step_suspended;
   suspended_ = true;
   deliver(SIGTSTP);
-  stop_at_ms_ = monotonic_ms() + kStopDelayMs;
+  stop_at_ms_ = monotonic_ms() + std::uint64_t{launch_.suspend_grace_s} * 1000;
   if (launch_.devices.sets_clocks()) tell_daemons();
   return Errc::success;
 }

@@ -355,6 +355,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   plan.virtual_percent = node_.setup.config.vsize_factor;
   plan.kill_patience_s = node_.setup.config.unkillable_timeout;
   plan.kill_wait_s = node_.setup.config.kill_wait;
+  plan.suspend_grace_s = node_.setup.config.preempt_params.suspend_grace_time;
   const conf::LaunchOptions& options = node_.setup.config.launch_params;
   if (options.slurmstepd_memlock) plan.locked_memory = exec::LockedMemory::present;
   if (options.slurmstepd_memlock_all) plan.locked_memory = exec::LockedMemory::all;
