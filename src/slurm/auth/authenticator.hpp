@@ -67,6 +67,11 @@ class Authenticator {
   /// Errors: node_invalid_job_credential; auth_cred_invalid (a daemon does not answer).
   virtual Result<void> verify(std::string_view signature, std::string_view signed_bytes, uid_t signer) const = 0;
 
+  /// What the third has signed, if `signer` or root made it. Its age does not matter, since a step keeps its
+  /// credential for as long as it runs. Errors: protocol_authentication, corrupt, auth_cred_invalid.
+  virtual Result<wire::NodeAddrs> read_addresses(std::string_view credential, std::uint16_t version,
+                                                 uid_t signer) const;
+
   /// Whose token of auth/jwt this is. Errors: protocol_authentication, with the reason, which its sender may be told.
   virtual Result<uid_t> token_user(std::string_view token) const;
   /// What checks and makes such tokens (web_tokens.hpp); null in programs that take none.

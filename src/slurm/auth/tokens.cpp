@@ -206,6 +206,13 @@ Result<void> Tokens::verify(std::string_view signature, std::string_view signed_
   return {};
 }
 
+Result<wire::NodeAddrs> Tokens::read_addresses(std::string_view credential, std::uint16_t, uid_t) const {
+  if (credential.size() > kJobTokenMax) return refuse("the token is too long ({} bytes)", credential.size());
+  FLURM_TRY(wire::Claims claims, open(credential, geteuid()));
+  if (claims.context != "net" || !claims.addresses) return refuse("the token has no addresses");
+  return std::move(*claims.addresses);
+}
+
 Result<Decoded> read_checked_token(std::string_view token) {
   const auto parts = wire::split_token(token);
   const auto text = parts ? wire::from_base64(parts->claims) : Result<std::string>(fail(parts.error()));

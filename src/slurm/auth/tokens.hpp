@@ -42,6 +42,8 @@ class Tokens final : public Authenticator {
   Result<std::string> sign(const wire::SbcastCred& cred) const override;
   Result<std::string> sign(const wire::NodeAddrs& addresses, std::uint16_t version) const override;
   Result<void> verify(std::string_view signature, std::string_view signed_bytes, uid_t signer) const override;
+  Result<wire::NodeAddrs> read_addresses(std::string_view credential, std::uint16_t version,
+                                         uid_t signer) const override;
 
   /// For a process of this machine that is `uid`'s: what encode() gives a daemon. identity: its names and groups.
   Result<std::string> encode_for(uid_t uid, gid_t gid, std::string_view payload, uid_t restrict_uid,

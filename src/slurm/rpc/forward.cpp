@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <set>
 
 #include "base/debug_flags.hpp"
@@ -176,6 +177,19 @@ io::Task<Entries> all_failed(std::vector<std::string> nodes, Errc code) {
   co_return entries;
 }
 
+/// The controller knows better than a node's slurm.conf where the others are now.
+Resolve with_addresses(const wire::NodeAddrs& told, Resolve otherwise) {
+  const auto names = expand_hosts(told.node_list).value_or(std::vector<std::string>());
+  std::map<std::string, Address> known;
+  for (std::size_t i = 0; i < std::min(names.size(), told.addrs.size()); ++i)
+    if (std::string host = numeric_host(told.addrs[i]); !host.empty())
+      known.emplace(names[i], Address{std::move(host), told.addrs[i].port});
+  return [known = std::move(known), otherwise = std::move(otherwise)](const std::string& node) -> Result<Address> {
+    const auto found = known.find(node);
+    return found == known.end() ? otherwise(node) : found->second;
+  };
+}
+
 }  // namespace
 
 wire::Addr origin(const Request& request) {
@@ -201,6 +215,19 @@ std::string numeric_host(const wire::Addr& address) {
 }
 
 io::Task<std::vector<wire::RetEntry>> Forwarder::forward(const Request& request) {
+  if (read_addresses && !request.header.forward.net_cred.empty()) return forward_with_addresses(request);
+  return forward_by(request, resolve_);
+}
+
+io::Task<std::vector<wire::RetEntry>> Forwarder::forward_with_addresses(Request request) {
+  auto reading = read_addresses(request.header.forward.net_cred, request.version());
+  const Result<wire::NodeAddrs> told = co_await reading;
+  if (!told) log(Level::warn, "rpc.forward", {{"peer", request.peer}, {"error", told.error().text}});
+  auto forwarding = forward_by(request, told ? with_addresses(*told, resolve_) : resolve_);
+  co_return co_await forwarding;
+}
+
+io::Task<std::vector<wire::RetEntry>> Forwarder::forward_by(const Request& request, Resolve resolve) {
   const wire::Forward& to = request.header.forward;
   Result<std::vector<std::string>> nodes = expand_hosts(to.nodelist);
   if (!nodes || !request.auth) {
@@ -219,13 +246,14 @@ io::Task<std::vector<wire::RetEntry>> Forwarder::forward(const Request& request)
     wire::Header next = header;
     next.orig_addr = origin_of_all;
     next.forward = forward_to(rest, timeout_ms, width);
+    if (!rest.empty()) next.forward.net_cred = header.forward.net_cred;
     next.ret_list.clear();
     CallOptions options;
     options.timeout_ms = timeout_ms * (1 + tree_depth(rest.size(), width));
     options.connect_ms = kConnectMs;
     return client_.call_frame(std::move(address), wire::build_frame(std::move(next), auth, body), std::move(options));
   };
-  return run_tree(client_.loop(), std::move(*nodes), width, resolve_, std::move(send));
+  return run_tree(client_.loop(), std::move(*nodes), width, std::move(resolve), std::move(send));
 }
 
 }  // namespace flurm::rpc

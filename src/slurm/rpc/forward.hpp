@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "rpc/client.hpp"
+#include "wire/msg/node_addrs.hpp"
 
 namespace flurm::rpc {
 
@@ -48,7 +49,13 @@ class Forwarder {
   /// One entry per node in request.header.forward.
   io::Task<std::vector<wire::RetEntry>> forward(const Request& request);
 
+  /// Checks the credential in which a sender passes on the addresses of dynamic and cloud nodes. Unset: they are ignored.
+  std::function<io::Task<Result<wire::NodeAddrs>>(std::string credential, std::uint16_t version)> read_addresses;
+
  private:
+  io::Task<std::vector<wire::RetEntry>> forward_with_addresses(Request request);
+  io::Task<std::vector<wire::RetEntry>> forward_by(const Request& request, Resolve resolve);
+
   Client& client_;
   Resolve resolve_;
 };

@@ -184,6 +184,30 @@ void write_addresses(json& out, const NodeAddrs& told) {
   }
 }
 
+/// The form "netcred". A node without a valid address is left out.
+NodeAddrs read_addresses(const json& netcred) {
+  NodeAddrs told;
+  const auto list = netcred.find("addrs");
+  if (list == netcred.end() || !list->is_array()) return told;
+  for (const json& each : *list) {
+    if (!each.is_object()) continue;
+    std::string name, ip, bytes(sizeof(in6_addr), '\0');
+    std::uint16_t port = 0;
+    Members members(each);
+    members.text("name", name);
+    members.text("ip", ip);
+    members.number("port", port);
+    if (inet_pton(AF_INET, ip.c_str(), bytes.data()) == 1)
+      bytes.resize(sizeof(in_addr));
+    else if (inet_pton(AF_INET6, ip.c_str(), bytes.data()) != 1)
+      continue;
+    if (!members.done()) continue;
+    told.node_list += (told.addrs.empty() ? "" : ",") + name;
+    told.addrs.push_back(make_addr(std::move(bytes), port));
+  }
+  return told;
+}
+
 }  // namespace
 
 std::string base64url(std::string_view bytes) { return encode(bytes, false); }
@@ -270,6 +294,7 @@ Result<Claims> read_claims(std::string_view text) {
   std::string payload;
   members.text("payload", payload, false);
   const json *id = members.object("id"), *sbcast = members.object("sbcast");
+  if (const json* netcred = members.object("netcred")) claims.addresses = read_addresses(*netcred);
   FLURM_TRY_VOID(members.done());
   FLURM_TRY(claims.payload, from_base64(payload));
   if (id) {
