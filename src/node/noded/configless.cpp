@@ -74,7 +74,9 @@ Result<std::string> store_configuration(const wire::ConfigResponse& configuratio
       (void)directory.remove(file.file_name);
       continue;
     }
-    FLURM_TRY_VOID(directory.replace_file(file.file_name, file.file_content, file.execute ? 0755 : 0644));
+    // Protocols before 23.11, in which this daemon asks first, have no flag for scripts.
+    const bool is_script = file.execute || file.file_content.starts_with("#!");
+    FLURM_TRY_VOID(directory.replace_file(file.file_name, file.file_content, is_script ? 0755 : 0644));
   }
   return directory.path("slurm.conf");
 }

@@ -53,10 +53,10 @@ unsigned ask_sinfo(const std::string& slurm_conf) {
 
 /// Files that nodes and clients read beside slurm.conf, when they are there.
 void load_companions(const std::string& folder, bool configless, LoadedConfig& loaded) {
-  for (const char* name : {"topology.yaml", "namespace.yaml", "plugstack.conf"})
+  for (const char* name : {"topology.yaml", "namespace.yaml", "cli_filter.lua", "scrun.lua"})
     if (auto text = read_text(folder + name)) loaded.files[name] = std::move(*text);
   for (const std::string name : {"gres.conf", "cgroup.conf", "topology.conf", "acct_gather.conf", "job_container.conf",
-                                 "oci.conf", "mpi.conf", "helpers.conf"}) {
+                                 "oci.conf", "mpi.conf", "helpers.conf", "plugstack.conf"}) {
     const auto text = read_text(folder + name);
     if (!text) continue;
     const bool ours = name == "topology.conf";

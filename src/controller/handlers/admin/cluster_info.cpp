@@ -157,7 +157,7 @@ wire::ConfigResponse Controller::config_files(bool for_node) const {
   // A node deletes its copy of a file that has been removed here.
   for (const char* name :
        {"acct_gather.conf", "cgroup.conf", "gres.conf", "helpers.conf", "job_container.conf", "mpi.conf",
-        "namespace.yaml", "oci.conf", "plugstack.conf", "topology.conf", "topology.yaml"})
+        "namespace.yaml", "oci.conf", "plugstack.conf", "topology.conf", "topology.yaml", "cli_filter.lua", "scrun.lua"})
     if (for_node && !files.contains(name))
       out.config_files->push_back({.exists = false, .execute = false, .file_name = name, .file_content = {}});
   out.slurmd_spooldir = config->slurmd_spooldir;
