@@ -29,8 +29,8 @@ std::string server_from_environment() {
   return !server.empty() || host.empty() ? server : port.empty() ? host : host + ":" + port;
 }
 
-int print_hardware() {
-  const auto text = flurm::noded::print_hardware();
+int print_hardware(const std::string& parameters) {
+  const auto text = flurm::noded::print_hardware(parameters);
   if (!text) {
     std::fprintf(stderr, "flurmnd: %s\n", text.error().text.c_str());
     return 1;
@@ -39,7 +39,7 @@ int print_hardware() {
   return 0;
 }
 
-/// What gives another program the same options, -b and -c excepted.
+/// What gives another program the same options, -b, -c and -F excepted.
 std::vector<std::string> arguments_of(const flurm::noded::ServiceOptions& options) {
   std::vector<std::string> out = options.manner.arguments();
   if (options.dynamic) out.push_back("-Z");
@@ -51,6 +51,7 @@ std::vector<std::string> arguments_of(const flurm::noded::ServiceOptions& option
   add("--conf-server", options.conf_server);
   add("-N", options.node_name);
   add("--authinfo", options.auth_info);
+  add("--parameters", options.parameters);
   add("--extra", options.instance.extra);
   add("--instance-id", options.instance.instance_id);
   add("--instance-type", options.instance.instance_type);
@@ -116,7 +117,8 @@ flurm::daemon::CommandLine command_line(flurm::noded::ServiceOptions& options, W
                        {.letter = 'F',
                         .takes = Option::Value::attached,
                         .value = "FEATURE",
-                        .help = "not implemented: the node is identified by its name; use -Z for a dynamic node"},
+                        .help = "become a FUTURE node that has this machine's hardware, and FEATURE if it is given",
+                        .act = [&options](const std::string& feature) { options.future_feature = feature; }},
                        {.name = "ca-cert-file",
                         .takes = Option::Value::needed,
                         .value = "FILE",
@@ -124,7 +126,8 @@ flurm::daemon::CommandLine command_line(flurm::noded::ServiceOptions& options, W
                        {.name = "parameters",
                         .takes = Option::Value::needed,
                         .value = "TEXT",
-                        .help = "ignored: set SlurmdParameters in slurm.conf instead"}});
+                        .help = "add these options to SlurmdParameters",
+                        .act = [&options](const std::string& given) { options.parameters = given; }}});
   return line;
 }
 
@@ -135,7 +138,7 @@ int main(int argc, char** argv) {
   flurm::noded::ServiceOptions options;
   Wishes wishes;
   if (const auto status = flurm::daemon::parse(command_line(options, wishes), argc, argv)) return *status;
-  if (wishes.hardware) return print_hardware();
+  if (wishes.hardware) return print_hardware(options.parameters);
   // As Slurm looks for it: what was said, SLURM_CONF, the built-in path, and only then a server.
   const std::string built_in = "/etc/slurm/slurm.conf";
   if (options.conf_file.empty() && options.conf_server.empty())

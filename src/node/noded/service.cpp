@@ -33,6 +33,7 @@
 #include "noded/context/own_cpus.hpp"
 #include "noded/context/spool_files.hpp"
 #include "noded/daemon.hpp"
+#include "noded/future_node.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/node_service.hpp"
 #include "noded/predecessor.hpp"
@@ -60,6 +61,13 @@ Result<exec::Fd> lock_spool(const std::string& spool) {
   return lock;
 }
 
+rpc::WebPage probe_page(const http::Request& request) {
+  if (request.path == "/") return {200, "/readyz, /livez, /healthz: 204 while the node daemon runs\n"};
+  if (request.path == "/readyz" && request.query.contains("verbose")) return {200, "ready\n"};
+  if (request.path == "/livez" || request.path == "/readyz" || request.path == "/healthz") return {204, ""};
+  return {404, "no such endpoint; see / for a list\n"};
+}
+
 class Service {
  public:
   Service(const NodeOptions& options, const ServiceOptions& given, daemon::Needs needs, LoadedNode loaded)
@@ -82,6 +90,9 @@ class Service {
         service_(node_, "flurm-" FLURM_VERSION, actions()) {
     node_.spares = &spares_;
     controller_.on_tres = [this](const std::vector<wire::TresRec>& list) { node_.tres.set(list); };
+    forwarder_.read_addresses = [this](std::string credential, std::uint16_t version) {
+      return read_addresses(*this, std::move(credential), version);
+    };
     configure_lookups();
     signer_ = node_.setup.slurm_user_id;
   }
@@ -93,12 +104,7 @@ class Service {
     server.port = port_;
     server.accept_replayed = accept_replayed_;
     server.forwarder = &forwarder_;
-    server.page = [](const std::string& path) {
-      const bool is_probe = path == "/livez" || path == "/readyz" || path == "/healthz";
-      return [is_probe](const http::Request&) {
-        return is_probe ? rpc::WebPage{204, ""} : rpc::WebPage{404, "no such endpoint\n"};
-      };
-    };
+    server.page = [](const std::string&) { return probe_page; };
     FLURM_TRY(server_, rpc::Server::listen(loop_, *authenticator_, server, [this](rpc::Request request) {
                 return service_.handle(std::move(request));
               }));
@@ -139,6 +145,15 @@ class Service {
     co_await starting;
     self.node_.limit_own_memory();
     self.memory_timer_.start(kOwnMemoryMs, kOwnMemoryMs);
+  }
+
+  static io::Task<Result<wire::NodeAddrs>> read_addresses(Service& self, std::string credential,
+                                                          std::uint16_t version) {
+    auto reading = io::on_worker(self.loop_, [&authenticator = *self.authenticator_, text = std::move(credential),
+                                              version, signer = self.signer_] {
+      return authenticator.read_addresses(text, version, signer);
+    });
+    co_return co_await reading;
   }
 
   NodeActions actions() {
@@ -336,13 +351,16 @@ NodeOptions node_options(const ServiceOptions& options) {
           .dynamic = options.dynamic,
           .dynamic_conf = options.dynamic_conf,
           .instance = options.instance,
-          .booted = options.booted};
+          .booted = options.booted,
+          .parameters = options.parameters};
 }
 
 }  // namespace
 
-Result<std::string> print_hardware() {
-  FLURM_TRY(const Hardware hardware, detect_hardware());
+Result<std::string> print_hardware(const std::string& parameters) {
+  FLURM_TRY(const Hardware hardware, parameters.empty()
+                                         ? detect_hardware()
+                                         : detect_own_hardware(conf::OptionList<conf::NodeOptions>(parameters)));
   std::string text = describe(short_host_name(), hardware, uptime_s());
   std::vector<conf::Diagnostic> ignored;
   const DetectedGpus detected = detect_gpus("full", exec::DeviceRequest().timeout_s, {ignored, ""});
@@ -369,7 +387,7 @@ Result<std::string> print_gres(const ServiceOptions& options) {
   return describe(node->setup.gres, node->setup.hardware.cpus);
 }
 
-Result<void> run_service(const ServiceOptions& options) {
+Result<void> run_service(ServiceOptions options) {
   io::take_inherited();
   log_open("flurmnd", "", daemon::level_of(conf::kLogInfo, options.manner.verbose));
   NodeOptions node = node_options(options);
@@ -379,6 +397,17 @@ Result<void> run_service(const ServiceOptions& options) {
       return {};
     }));
   setenv("SLURM_CONF", node.conf_file.c_str(), 1);
+  if (options.future_feature) {
+    Result<std::string> name = fail(Errc::einval);
+    FLURM_TRY_VOID(daemon::wait_first(options.manner, "a node name", [&]() -> Result<void> {
+      name = ask_for_future_node(node.conf_file, *options.future_feature);
+      if (!name && name.error().code != Errc::invalid_node_name && name.error().code != Errc::einval)
+        return fail(name.error());
+      return {};
+    }));
+    FLURM_TRY(node.node_name, name);
+    options.arguments.insert(options.arguments.end(), {"-N", node.node_name});
+  }
   Result<LoadedNode> loaded = fail(Errc::einval);
   std::vector<conf::Diagnostic> problems;
   FLURM_TRY_VOID(daemon::wait_first(options.manner, "the name service", [&]() -> Result<void> {

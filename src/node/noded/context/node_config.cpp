@@ -192,17 +192,23 @@ Hardware hardware_of(const conf::Config& config, const conf::NodeDef& node, Hard
   return hardware;
 }
 
-SocketKind socket_kind(const conf::Config& config) {
-  if (config.slurmd_params.l3cache_as_socket) return SocketKind::l3_cache;
-  return config.slurmd_params.numa_node_as_socket ? SocketKind::numa_node : SocketKind::package;
+SocketKind socket_kind(const conf::NodeOptions& parameters) {
+  if (parameters.l3cache_as_socket) return SocketKind::l3_cache;
+  return parameters.numa_node_as_socket ? SocketKind::numa_node : SocketKind::package;
+}
+
+void add_parameters(conf::Config& config, const std::string& more) {
+  if (more.empty()) return;
+  const std::string all = config.slurmd_params.empty() ? more : config.slurmd_params.text() + "," + more;
+  config.slurmd_params = all;
 }
 
 /// A node whose line needs its efficiency cores keeps them without allow_ecores, as with Slurm 22.05.
 Result<void> measure_node(const conf::NodeDef& node, NodeSetup& setup) {
   bool efficiency_cores = setup.config.slurmd_params.allow_ecores;
-  FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config), efficiency_cores));
+  FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config.slurmd_params), efficiency_cores));
   if (setup.measured->cpus < node.cpus && !std::exchange(efficiency_cores, true)) {
-    FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config), efficiency_cores));
+    FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config.slurmd_params), efficiency_cores));
   }
   setup.hardware = hardware_of(setup.config, node, *setup.measured);
   FLURM_TRY(setup.cpus, detect_cpus(efficiency_cores));
@@ -212,7 +218,7 @@ Result<void> measure_node(const conf::NodeDef& node, NodeSetup& setup) {
 /// The NodeName line of a node that no file names. What is said of it goes before what is found.
 Result<std::string> dynamic_line(const NodeOptions& options, const conf::Config& config) {
   const std::string name = options.node_name.empty() ? short_host_name() : options.node_name;
-  FLURM_TRY(const Hardware found, detect_hardware(socket_kind(config), config.slurmd_params.allow_ecores));
+  FLURM_TRY(const Hardware found, detect_own_hardware(config.slurmd_params));
   std::string line = "NodeName=" + name;
   const auto given = [&](std::string_view key) {
     std::string_view rest = options.dynamic_conf;
@@ -258,6 +264,10 @@ daemon::AuthenticationSettings authentication(const conf::Config& config, const 
 
 }  // namespace
 
+Result<Hardware> detect_own_hardware(const conf::NodeOptions& parameters) {
+  return detect_hardware(socket_kind(parameters), parameters.allow_ecores);
+}
+
 std::string short_host_name() {
   const std::string name = host_name();
   return name.substr(0, name.find('.'));
@@ -289,6 +299,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   setup.given_conf = options.dynamic_conf;
   std::optional<DetectedGpus> detected;
   if (options.dynamic) {
+    add_parameters(setup.config, options.parameters);
     FLURM_TRY(setup.dynamic_line, dynamic_line(options, setup.config));
     const std::uint32_t hash = setup.config.hash_val;  // of the file as others have it
     problems.clear();
@@ -308,7 +319,13 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
 
   FLURM_TRY(setup.slurm_user_id, user_id(setup.config.slurm_user_name));
   loaded.authentication = authentication(setup.config, options.conf_file, setup.slurm_user_id);
+  const bool controller_overrides = setup.config.slurmd_params.config_overrides;
+  add_parameters(setup.config, loaded.node.parameters);
+  add_parameters(setup.config, options.parameters);
   FLURM_TRY_VOID(measure_node(loaded.node, setup));
+  // The controller knows only the cluster's parameters, and would find the memory too low.
+  if (setup.config.slurmd_params.config_overrides && !controller_overrides)
+    setup.hardware.memory_mib = std::max<std::uint64_t>(setup.hardware.memory_mib, loaded.node.real_memory);
   setup.supervisor_program = options.supervisor_program;
   setup.facts.node_name = loaded.node.name;
   setup.facts.host_name = short_host_name();

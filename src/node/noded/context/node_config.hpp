@@ -20,6 +20,7 @@ struct NodeOptions {
   std::string dynamic_conf;  ///< --conf: more about it, as on a NodeName line
   NodeInstance instance;
   bool booted = false;       ///< -b: as if the machine had booted when this daemon started
+  std::string parameters;    ///< --parameters: added to SlurmdParameters
 };
 
 struct LoadedNode {
@@ -52,6 +53,9 @@ struct EmulatedSite {
 /// nodes: a host list, or ALL of the configuration. Errors: as load_node(); einval (two of them have one port).
 Result<EmulatedSite> load_emulated(const std::string& conf_file, const std::string& nodes,
                                    std::vector<conf::Diagnostic>& problems);
+
+/// This machine, with sockets and cores counted as SlurmdParameters say. Errors: io.
+Result<Hardware> detect_own_hardware(const conf::NodeOptions& parameters);
 
 /// Our name without the domain.
 std::string short_host_name();
