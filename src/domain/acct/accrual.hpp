@@ -13,7 +13,8 @@ using Accruing = std::map<std::uint64_t, std::uint32_t>;
 
 /// How many jobs like this one may begin to; kInfinite32: there is no limit. The first limit counts that is found at
 /// the job's QOS, its association, and those above it.
-std::uint32_t accrual_room(const Books& books, const Accruing& accruing, const Claimant& job);
+/// `whole_qos`: all limits of its QOS count, and not only the first that is set.
+std::uint32_t accrual_room(const Books& books, const Accruing& accruing, const Claimant& job, bool whole_qos);
 
 /// `count` jobs like this one do.
 void add_accruing(const Books& books, Accruing& accruing, const Claimant& job, std::uint32_t count);

@@ -341,7 +341,8 @@ std::uint32_t Policy::after_qos(const Qos& qos, const Claimant& job, const TresC
     return reason(TresLimit::qos_max_mins_job, id);
   if (const auto id = beyond(qos.max_tres_pj, job.tres, 0, TresKind::max_job, &taken, taken))
     return reason(TresLimit::qos_max_job, id);
-  if (const auto id = beyond(qos.max_tres_pn, job.tres, nodes, TresKind::max_node, &taken, taken))
+  if (const auto id = beyond(qos.max_tres_pn, job.tres, nodes, TresKind::max_node, &taken, taken);
+      id && !job.may_spread)
     return reason(TresLimit::qos_max_node, id);
   if (const auto id = beyond(qos.min_tres_pj, job.tres, 0, TresKind::min_job, &taken, taken, -1, true))
     return reason(TresLimit::qos_min_job, id);
@@ -397,7 +398,8 @@ std::uint32_t Policy::after(const Claimant& job, std::vector<Breach>* all) const
     if (const auto id = beyond(limits.max_tres_pj, job.tres, 0, TresKind::max_job, nullptr, taken, factor))
       return reason(TresLimit::assoc_max_job, id);
     if (const auto id =
-            beyond(limits.max_tres_pn, job.tres, amount(job.tres, tres_node), TresKind::max_node, nullptr, taken))
+            beyond(limits.max_tres_pn, job.tres, amount(job.tres, tres_node), TresKind::max_node, nullptr, taken);
+        id && !job.may_spread)
       return reason(TresLimit::assoc_max_node, id);
   }
   return reason_none;

@@ -34,6 +34,7 @@ struct Claimant {
   TresCounts tres;                                      ///< asked for, or held
   std::vector<std::uint32_t> nodes;                     ///< held, or about to be
   std::uint8_t overridden = 0;                          ///< model::limit_override
+  bool may_spread = false;  ///< it may get more nodes than `tres` has, so its share of each is not known yet
 };
 
 /// What the limits of one association, QOS, or user or account of a QOS are held against.

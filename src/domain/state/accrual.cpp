@@ -22,6 +22,11 @@ bool limits_hold(const ClusterState& state) {
          !(state.settings.priority.flags & model::priority_flag::accrue_always);
 }
 
+std::uint32_t room_to_accrue(const ClusterState& state, const acct::Accruing& accruing, const acct::Claimant& job) {
+  constexpr std::uint16_t kCombinesAccrueLimits = 19;
+  return acct::accrual_room(*state.books, accruing, job, state.format >= kCombinesAccrueLimits);
+}
+
 bool could_start(const ClusterState& state, const Job& job) {
   return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.eligible_time &&
          job.request->begin_time <= state.now;
@@ -60,7 +65,7 @@ acct::Accruing accruing_now(const ClusterState& state) {
 
 TimeS accrues_from(const ClusterState& state, const Job& job) {
   const bool limited =
-      limits_hold(state) && acct::accrual_room(*state.books, {}, acct::claimant(job, 0)) != kInfinite32;
+      limits_hold(state) && room_to_accrue(state, {}, acct::claimant(job, 0)) != kInfinite32;
   return limited ? TimeS{} : job.eligible_time;
 }
 
@@ -71,7 +76,7 @@ bool accrual_due(const ClusterState& state) {
   std::set<Kind> seen;
   return std::ranges::any_of(others, [&](const auto& other) {
     return seen.insert(other.second).second &&
-           acct::accrual_room(*state.books, accruing, acct::claimant(*state.job(other.first), 0)) != 0;
+           room_to_accrue(state, accruing, acct::claimant(*state.job(other.first), 0)) != 0;
   });
 }
 
@@ -84,7 +89,7 @@ void let_accrue(ClusterState& state) {
     if (full.contains(kind)) continue;
     const acct::Claimant claim = acct::claimant(*state.job(id), 0);
     const std::uint32_t count = state.job(id)->pending_count();
-    const std::uint32_t room = acct::accrual_room(*state.books, accruing, claim);
+    const std::uint32_t room = room_to_accrue(state, accruing, claim);
     if (room == 0) full.insert(kind);
     const std::uint32_t some = std::min(room, count);
     acct::add_accruing(*state.books, accruing, claim, some);

@@ -97,8 +97,9 @@ JobReason AssocLimits::after(const model::Job& job, std::size_t partition, const
 
 JobReason AssocLimits::unplaced(const model::Job& job, std::size_t partition) {
   if (!policy_) return JobReason::none;
-  return static_cast<JobReason>(
-      policy_->after(claim_of(job, partition, model::asked_amounts(job, gres_types_))));
+  acct::Claimant claim = claim_of(job, partition, model::asked_amounts(job, gres_types_));
+  claim.may_spread = !job.request->tres_per_job.empty() && job.request->max_nodes != job.request->min_nodes;
+  return static_cast<JobReason>(policy_->after(claim));
 }
 
 std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size_t partition, const Holding* holding) const {
