@@ -174,7 +174,10 @@ Session::Answer Session::configuration(const rpc::Message&) {
   add("AuthInfo", conf.auth_info);
   add("AuthType", conf.auth_type);
   add("BOOT_TIME", stamp(common_.boot_time));
-  add_flag("CommitDelay", conf.commit_delay);
+  if (conf.commit_delay > 1)
+    add("CommitDelay", std::to_string(conf.commit_delay));
+  else
+    add_flag("CommitDelay", conf.commit_delay != 0);
   add("DbdAddr", conf.dbd_addr);
   add("DbdBackupHost", conf.dbd_backup_host);
   add("DbdHost", conf.dbd_host);

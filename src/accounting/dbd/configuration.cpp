@@ -73,6 +73,8 @@ void check_permissions(Settings::Values& values) {
 }
 
 std::uint16_t connection_flags(const conf::SlurmdbdConf& conf) {
+  if (conf::has_option(conf.parameters, "PreserveCaseAll"))
+    return wire::preserves_user_case | wire::preserves_resource_case;
   std::uint16_t flags = 0;
   if (conf::has_option(conf.parameters, "PreserveCaseUser")) flags |= wire::preserves_user_case;
   if (conf::has_option(conf.parameters, "PreserveCaseResource")) flags |= wire::preserves_resource_case;

@@ -69,14 +69,23 @@ std::string quoted(const std::string& value) {
   return out + "'";
 }
 
+/// "unix:PATH" is the socket of MariaDB, or the directory of PostgreSQL's.
+std::string server_address(const Place& place) {
+  constexpr std::string_view kUnix = "unix:";
+  const bool is_socket = place.host.starts_with(kUnix);
+  const std::string host = quoted(place.host.substr(is_socket ? kUnix.size() : 0));
+  if (is_socket && place.kind == Place::Kind::mysql) return "unix_socket=" + host;
+  return fmt::format("host={} port={}", host, place.port_in_use());
+}
+
 class SociServer final : public SqlServer {
  public:
   /// SOCI loads each backend from a shared library of its own, on first use.
   SociServer(const Place& place, bool is_backup) : is_backup_(is_backup), uses_backup_(place.uses_backup) {
     const bool is_mysql = place.kind == Place::Kind::mysql;
-    std::string login = fmt::format("user={} password={} host={} port={} connect_timeout={}", quoted(place.user),
+    std::string login = fmt::format("user={} password={} {} connect_timeout={}", quoted(place.user),
                                     quoted(place.fetch_password ? place.fetch_password(place) : place.password),
-                                    quoted(place.host), place.port_in_use(), kServerTimeout.count());
+                                    server_address(place), kServerTimeout.count());
     if (!place.ca_file.empty()) {
       login += (is_mysql ? " sslca=" : " sslmode=verify-ca sslrootcert=") + quoted(place.ca_file);
       if (!place.certificate_file.empty()) login += " sslcert=" + quoted(place.certificate_file);

@@ -155,7 +155,7 @@ struct SlurmdbdConf {
   bool archive_suspend = false, archive_txn = false, archive_usage = false;
   std::string auth_type = "auth/munge", auth_alt_types, auth_alt_parameters;
   OptionList<AuthOptions> auth_info;
-  bool commit_delay = false;
+  std::uint16_t commit_delay = 0;  ///< s
   std::string dbd_addr;  ///< numeric address to listen on; empty: all
   std::string dbd_host = "localhost", dbd_backup_host;
   std::uint16_t dbd_port = 6819;

@@ -383,6 +383,19 @@ void drop_earlier_runs(std::vector<acct::Job>& jobs) {
   std::erase_if(jobs, [&](const acct::Job& job) { return earlier.contains(job.db_index); });
 }
 
+/// Where a job ID was used again, `sacct -j` omits the rest of an earlier array or heterogeneous job of that ID.
+void drop_earlier_families(std::vector<acct::Job>& jobs) {
+  const auto family = [](const acct::Job& job) { return job.array_job_id != 0 ? job.array_job_id : job.het_job_id; };
+  std::map<std::pair<std::string_view, std::uint32_t>, TimeS> reused_at;
+  for (const acct::Job& job : jobs)
+    if (family(job) != job.job_id) reused_at[{job.cluster, job.job_id}] = job.submit;
+  std::set<std::uint64_t> earlier;
+  for (const acct::Job& job : jobs)
+    if (const auto at = reused_at.find({job.cluster, family(job)}); at != reused_at.end() && job.submit < at->second)
+      earlier.insert(job.db_index);
+  std::erase_if(jobs, [&](const acct::Job& job) { return earlier.contains(job.db_index); });
+}
+
 store::JobFilter for_the_database(const Question& question, const wire::JobCond& cond) {
   store::JobFilter filter;
   filter.clusters = cond.cluster_list;
@@ -451,6 +464,7 @@ void sift(std::vector<acct::Job>& jobs, const Question& question, const JobFilte
     if (!(cond.flags & wire::JobCond::all_runs)) {
       std::erase_if(jobs, [](const auto& job) { return job.state == acct::job_revoked_flag; });
       drop_earlier_runs(jobs);
+      if (!cond.step_list.empty()) drop_earlier_families(jobs);
     }
   }
   // Scripts and environments are nobody else's, whatever the configuration says.
