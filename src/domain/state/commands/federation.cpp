@@ -129,6 +129,13 @@ bool awaits_sibling(const ClusterState& state, const model::Job& job, const mode
   return state.settings.remote_singletons && state.federation.others() & ~job.fed->singleton_clear;
 }
 
+/// The job's own cluster could not check at submission that the other job exists.
+static bool needs_unknown_result(const ClusterState& state, const model::Dependency& dependency) {
+  using Type = model::Dependency::Type;
+  if (dependency.type != Type::after_ok && dependency.type != Type::after_not_ok) return false;
+  return !state.job(dependency.job) && !state.first_of_array(dependency.job) && !state.migration.beside_slurm();
+}
+
 std::vector<fed::Message> test_watches(const ClusterState& state, TimeS now) {
   constexpr std::size_t kResultsMax = 5000;  // of one log entry
   std::vector<fed::Message> results;
@@ -143,7 +150,8 @@ std::vector<fed::Message> test_watches(const ClusterState& state, TimeS now) {
     fed::Message result{.kind = fed::Kind::resolved, .job = job.id};
     for (model::Dependency each : watch->dependencies) {
       if (each.type == model::Dependency::Type::singleton) indexed.dependency_watch.learn_names(state.jobs);
-      each.state = test_dependency(indexed, job, each);
+      each.state =
+          needs_unknown_result(state, each) ? model::Dependency::State::failed : test_dependency(indexed, job, each);
       if (each.state != model::Dependency::State::unfulfilled) result.dependencies.push_back(each);
     }
     if (!result.dependencies.empty()) results.push_back(std::move(result));
