@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 namespace flurm::sched {
 namespace {
@@ -118,20 +119,26 @@ Result<std::vector<std::vector<std::string>>> Constraint::choices() const {
     left = std::move(both);
     return true;
   };
-  Sets all(1);
-  Join before = Join::all;
+  // Here & binds more tightly than |, unlike among features that cannot change.
+  struct Sum {
+    Sets done, last = Sets(1);
+  };
+  const auto add = [&](Sum& sum, const Sets& operand, Join next) {
+    if (!join(sum.last, Join::all, operand)) return false;
+    return next == Join::all || join(sum.done, Join::any, std::exchange(sum.last, Sets(1)));
+  };
+  Sum all;
   for (const Item& item : items_) {
     if (item.count != 0 || bracketed(item.next))
       return fail(Errc::invalid_feature, "changeable features cannot be combined with brackets or counts");
-    Sets inner(1);
+    Sum inner;
     bool few = true;
-    for (std::size_t i = 0; i < item.names.size() && few; ++i)
-      few = join(inner, i == 0 ? Join::all : item.names[i - 1].next, Sets(1, std::vector(1, item.names[i].text)));
-    if (!few || !join(all, before, inner))
+    for (const Name& name : item.names)
+      few = few && add(inner, Sets(1, std::vector(1, name.text)), &name == &item.names.back() ? Join::end : name.next);
+    if (!few || !add(all, inner.done, item.next))
       return fail(Errc::invalid_feature, "more than {} combinations of changeable features", kSetsMax);
-    before = item.next;
   }
-  return all;
+  return items_.empty() ? all.last : all.done;
 }
 
 Bitmap Constraint::item_nodes(const Item& item, const NodesOf& nodes_of) {
