@@ -64,6 +64,9 @@ Result<model::JobRequest> job_request(const wire::JobDesc& desc, const model::Se
   });
   r.account = conf::lower(r.account);  // as accounting has them
   r.wckey = conf::lower(r.wckey);
+  // The mark of a default wckey. A sibling's copy may have got it at its origin.
+  if (r.wckey.str().starts_with('*') && desc.fed_siblings_viable == 0)
+    return fail(Errc::invalid_wckey, "a wckey must not start with '*'");
   r.alloc_resp_port = desc.alloc_resp_port;
   r.other_port = desc.other_port;
   r.task_gres_with_colons = desc.task_gres_with_colons;

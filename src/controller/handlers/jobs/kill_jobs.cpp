@@ -11,6 +11,7 @@
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "model/bounds.hpp"
+#include "translate/step.hpp"
 #include "wire/msg/job_control.hpp"
 
 namespace flurm::ctld {
@@ -82,6 +83,16 @@ wire::KillJobsResponseJob outcome(JobId job, std::uint32_t task, Errc code) {
                  code == Errc::success ? "" : std::string(errc_text(code)));
 }
 
+/// Of ".0" or ".batch".
+std::optional<std::uint32_t> step_number(std::string_view suffix) {
+  if (suffix == ".batch") return kBatchStep;
+  std::uint32_t number = 0;
+  if (suffix.size() < 2) return std::nullopt;
+  const auto [end, error] = std::from_chars(suffix.data() + 1, suffix.data() + suffix.size(), number);
+  const bool is_valid = error == std::errc{} && end == suffix.data() + suffix.size() && number < kBatchStep;
+  return is_valid ? std::optional(number) : std::nullopt;
+}
+
 /// Picks the jobs to signal, and answers for those that are not.
 class Selection {
  public:
@@ -103,8 +114,11 @@ class Selection {
     if (!is_hidden(job)) take({.job = job.id, .tasks = {}}, job);
   }
 
+  /// "12", "12_[1-3]", "12+1", or with a step: "12.0".
   void add_named(const std::string& name) {
-    auto found = job_targets(state_, name);
+    const std::size_t dot = std::min(name.find('.'), name.size());
+    const std::optional<std::uint32_t> step = step_number(std::string_view(name).substr(dot));
+    auto found = job_targets(state_, step ? name.substr(0, dot) : name);
     if (!found) {
       std::uint32_t number = 0;
       std::from_chars(name.data(), name.data() + name.size(), number);
@@ -124,6 +138,8 @@ class Selection {
         } else if (const auto what = mismatch(job, filter_, nodes_); !what.empty()) {
           responses.push_back(outcome(array_of(job), task_of(job), static_cast<std::uint32_t>(Errc::job_signal_failed),
                                       fmt::format("The job's {} does not match the filter", what)));
+        } else if (step) {
+          take_step(job, *step);
         } else {
           take(std::move(target), job);
         }
@@ -131,6 +147,7 @@ class Selection {
   }
 
   std::vector<state::Target> targets;
+  std::vector<wire::StepId> steps;
   std::vector<wire::KillJobsResponseJob> responses;
 
  private:
@@ -149,6 +166,13 @@ class Selection {
     if (protects_cron_job(*c_.config, job, filter_.flags, call_.version))
       return refuse(job, Errc::cannot_cancel_cron_job);
     targets.push_back(std::move(target));
+  }
+
+  void take_step(const model::Job& job, std::uint32_t step) {
+    if (!has_right(c_, call_.uid, JobRight::speak_for, job)) return refuse(job, Errc::access_denied);
+    wire::StepId& id = steps.emplace_back();
+    id.job_id = job.id;
+    id.step_id = step;
   }
 
   const Controller& c_;
@@ -183,8 +207,20 @@ io::Task<Answer> kill_jobs(Controller& c, Call call) {
   for (const std::string& name : *names) selection.add_named(name);
 
   wire::KillJobsResponse response{.job_responses = std::move(selection.responses)};
+  constexpr std::uint16_t kKill = 9;
+  for (const wire::StepId& step : selection.steps) {
+    const state::SignalStep command{.job = step.job_id,
+                                    .step = slot_of(step),
+                                    .signal = request->signal == kNoVal16 ? kKill : request->signal,
+                                    .flags = 0,
+                                    .uid = call.uid};
+    auto proposal = c.replica.propose(attributed(call.audit, command));
+    const Result<state::Reply> reply = co_await proposal;
+    if (!reply) co_return error_answer(call, reply.error());
+    if (reply->code != Errc::success || request->flags & kill_flag::jobs_verbose)
+      response.job_responses.push_back(outcome(step.job_id, kNoVal32, reply->code));
+  }
   if (!selection.targets.empty()) {
-    constexpr std::uint16_t kKill = 9;
     state::CancelJobs command{.targets = std::move(selection.targets),
                               .signal = request->signal == kNoVal16 ? kKill : request->signal,
                               .flags = request->flags,
