@@ -51,10 +51,11 @@ flurm::daemon::CommandLine command_line(flurm::ctld::ServiceOptions& options, bo
         .takes = Value::file,
         .value = "FILE",
         .help = "restore the backup FILE to the data directory and exit (see 'flurm backup');\n"
-                "without FILE, the same as -r",
+                "without FILE, also recover the partitions and SuspendExc settings that scontrol changed",
         .act =
             [&](const std::string& file) {
               options.restore_file = file;
+              options.keeps_updates = file.empty();
               options.clear_state = false;
             }},
        {.name = "dry-run",

@@ -70,6 +70,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       log_sizes_(std::move(setup.log)),
       log_wire_(setup.log_wire),
       shares_files_(setup.shares_files),
+      keeps_updates_(setup.keeps_updates),
       on_end_(std::move(on_end)),
       authentication_settings_(authentication_of(setup)),
       authenticator_(make_authenticator(setup, users_)),
@@ -656,7 +657,9 @@ io::Task<Result<void>> Core::propose_configuration(bool at_start, std::shared_pt
   const bool is_failover = at_start && !alone() && command.settings.digest == current->settings.digest;
   if (is_failover && command.audit_limits == current->audit_trail.limits) co_return Result<void>{};
   if (is_failover) keep_changes_of_scontrol(command, *current);
-  if (!at_start) keep_partitions(command, controller_.config->reconfig_flags, *current);
+  const std::uint16_t recovered = at_start && keeps_updates_ ? conf::kKeepPartInfo | conf::kKeepPowerSaveSettings : 0;
+  if (!current->partitions.empty())
+    keep_partitions(command, static_cast<std::uint16_t>(controller_.config->reconfig_flags | recovered), *current);
   state::Command audited = std::move(command);
   audited.audit_request = std::move(audit);
   auto proposal = replica_.propose(std::move(audited));

@@ -57,6 +57,7 @@ struct Setup {
   std::uint32_t node_user = 0;   ///< uid that node daemons run as
   std::string host;              ///< this machine, without the domain
   bool migrates = false;         ///< a slurmctld may run: a new cluster begins in mode shadow
+  bool keeps_updates = false;    ///< -R: partitions and exceptions from power saving stay as scontrol left them
   // What no site sets, and the simulation does.
   replog::RaftOptions log;  ///< sizes of files and messages
   replog::Wire log_wire = replog::Wire::own;
@@ -167,6 +168,7 @@ class Core final : private ControllerProcess {
   const replog::RaftOptions log_sizes_;
   const replog::Wire log_wire_;
   const bool shares_files_;
+  const bool keeps_updates_;
   OnEnd on_end_;
   std::function<void(const conf::Config&)> on_reread_;
   mutable auth::Users users_;

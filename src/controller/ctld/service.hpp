@@ -11,6 +11,7 @@ namespace flurm::ctld {
 struct ServiceOptions {
   std::string config_file = "/etc/slurm/slurm.conf";
   daemon::Manner manner;
+  bool keeps_updates = false;  // -R without a file: also recover what scontrol has changed of the configuration
   bool clear_state = false;  // -c: begin with no jobs and the nodes as configured
   std::string restore_file;  // -R FILE: only make the data directory, from this backup
   std::string next_job_id;   // of a restore
