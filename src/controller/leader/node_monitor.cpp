@@ -261,7 +261,7 @@ void NodeMonitor::beat() {
     Watch& watch = at->second;
     if (fresh) watch.last_heard = now;
     const bool rebooted = !node->has(model::node_flag::reboot_issued) && rebooting_.erase(id) != 0;
-    if (!context_.config->health_check_program.empty() &&
+    if (!context_.config->health_check_program.empty() && !node->has(model::node_flag::invalid_reg) &&
         (rebooted || health_check_due(*context_.config, *node, state->next_node_id, before - started_, now - started_)))
       io::spawn(check_health(id));
     if (energy_due && !watch.silent && !node->has(model::node_flag::no_respond)) io::spawn(ask_energy(id));

@@ -175,6 +175,7 @@ std::string reason_name(model::JobReason reason) {
       {part_config, "PartitionConfig"},
       {memory_limit, "MaxMemPerLimit"},
       {reservation_deleted, "ReservationDeleted"},
+      {max_powered_nodes, "MaxPoweredUpNodes"},
   };
   for (const auto& [known, name] : kNames)
     if (known == reason) return name;

@@ -87,6 +87,7 @@ constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
     {"enable_expedited_requeue", &ControllerOptions::enable_expedited_requeue},
     {"idle_on_node_suspend", &ControllerOptions::idle_on_node_suspend},
     {"node_reg_mem_percent", &ControllerOptions::node_reg_mem_percent},
+    {"max_powered_nodes", &ControllerOptions::max_powered_nodes, 0, kInfinite32, true},
     {"power_save_interval", &ControllerOptions::power_save_interval, 0, 65535, true},
     {"power_save_min_interval", &ControllerOptions::power_save_min_interval, 0, 65535, true},
     {"preempt_send_user_signal", &ControllerOptions::preempt_send_user_signal},

@@ -59,6 +59,7 @@ struct ControllerOptions {
   std::optional<double> node_reg_mem_percent;  ///< 100 where no number is given
   bool cloud_dns = false, cloud_reg_addrs = false, idle_on_node_suspend = false, reboot_from_controller = false;
   std::uint32_t power_save_interval = 1, power_save_min_interval = 0;  ///< seconds
+  std::uint32_t max_powered_nodes = kInfinite32;
   bool enable_stepmgr = false, reconfig_on_restart = false;
   bool rl_enable = false;
   std::uint32_t rl_bucket_size = 30, rl_refill_rate = 2, rl_refill_period = 1, rl_table_size = 8192;

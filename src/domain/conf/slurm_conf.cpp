@@ -23,6 +23,8 @@ constexpr std::string_view kSeveral[] = {"Prolog", "Epilog", "PrologSlurmctld", 
 /// Older spelling of SlurmctldHost.
 constexpr std::string_view kOldHosts[] = {"ControlMachine", "ControlAddr", "BackupController", "BackupAddr"};
 
+constexpr int kUnkillableMessages = 5;
+
 bool is_one_of(std::string_view key, std::span<const std::string_view> names) {
   return std::ranges::any_of(names, [&](std::string_view name) { return same_word(name, key); });
 }
@@ -179,6 +181,12 @@ class SlurmConfReader {
       c.accounting_storage_user = "N/A";
     }
     if (c.job_comp_type == "jobcomp/mysql" && !given("JobCompLoc")) c.job_comp_loc = "slurm_jobcomp_db";
+    // A step that still retries its messages must not count as unkillable.
+    const auto patience_s = static_cast<std::uint16_t>(std::min(kUnkillableMessages * c.msg_timeout, kNoVal16 - 1));
+    if (!given("UnkillableStepTimeout"))
+      c.unkillable_timeout = std::max(c.unkillable_timeout, patience_s);
+    else if (c.unkillable_timeout < patience_s)
+      warning("UnkillableStepTimeout", fmt::format("should be at least {} times MessageTimeout", kUnkillableMessages));
     if (given("PropagateResourceLimitsExcept")) c.propagate_rlimits.clear();
     if (auto at = c.acct_gather_energy_type.find("rsmi"); at != std::string::npos)
       c.acct_gather_energy_type.replace(at, 4, "gpu");
@@ -300,7 +308,7 @@ class SlurmConfReader {
     if (c.cluster_name.empty()) whole_.error("ClusterName", "is missing");
     if (c.controllers.empty()) whole_.error("SlurmctldHost", "is missing");
     if (c.nodes.empty() && c.max_node_cnt == 0)
-      whole_.error("NodeName", "is missing; a cluster needs at least one node");
+      whole_.warning("NodeName", "is missing, so no job can run until dynamic nodes are added");
     if (c.first_job_id > c.max_job_id) error("FirstJobId", fmt::format("must not exceed MaxJobId={}", c.max_job_id));
     if (c.slurmctld_port == c.slurmd_port)
       warning("SlurmdPort", "is the same as SlurmctldPort, so a controller host cannot also be a compute node");

@@ -97,6 +97,7 @@ enum class JobReason : std::uint32_t {
   out_of_memory = 181,
   memory_limit,
   reservation_deleted = 198,
+  max_powered_nodes = 219,
   mpi_ports_busy = 220,
 };
 

@@ -7,6 +7,7 @@
 #include "acct/limit_reason.hpp"
 #include "acct/preemption.hpp"
 #include "base/crash_context.hpp"
+#include "model/powered_nodes.hpp"
 #include "sched/select/topology.hpp"
 #include "sched/timeline/reserve.hpp"
 
@@ -106,6 +107,12 @@ Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Que
       answers_(queue.jobs().size()) {
   licenses_.take(assoc_limits_.license_deficits());
   placer_.watch(usage_);
+  if (limits.powered_nodes_max != kInfinite32 && view.settings.power.enabled) {
+    powered_ = Bitmap(cluster_.size());
+    for (NodeIndex index = 0; index < cluster_.size(); ++index)
+      if (const model::Node* node = view.nodes.find(cluster_.node(index).id); node && model::is_powered(*node))
+        powered_.set(index);
+  }
   placer_.protect(exempt_cores(view, inventory, now));
   for (const std::string& name : limits.closed_partitions)
     if (const std::size_t index = cluster_.partition_index(name); index < stopped_.size())
@@ -384,7 +391,11 @@ void Pass::start_tasks(const QueueEntry& entry) {
 }
 
 JobReason Pass::over_limit(const QueueEntry& entry, const Holding& holding) {
-  return assoc_limits_.after(job_of(entry), entry.partition, holding);
+  const JobReason limit = assoc_limits_.after(job_of(entry), entry.partition, holding);
+  if (limit != JobReason::none || powered_.size() == 0) return limit;
+  const auto off = static_cast<std::size_t>(
+      std::ranges::count_if(holding.shares, [&](const Share& share) { return !powered_.test(share.node); }));
+  return off != 0 && powered_.count() + off > limits_.powered_nodes_max ? JobReason::max_powered_nodes : limit;
 }
 
 /// A job that waits for nodes is checked with its request, and with what idle nodes would allocate to it.
@@ -403,6 +414,8 @@ JobReason Pass::limit_without_nodes(const QueueEntry& entry, Outcome outcome) {
 void Pass::take_place(const QueueEntry& entry, Holding holding) {
   assoc_limits_.begin(job_of(entry), entry.partition, holding);
   usage_.add(holding);
+  if (powered_.size() != 0)
+    for (const Share& share : holding.shares) powered_.set(share.node);
   const model::Licenses licenses = take_licenses(entry, licenses_);
   take_layers(entry, holding, licenses_);
   count_task(job_of(entry));
@@ -605,6 +618,7 @@ void Pass::answer(std::uint32_t job, JobReason reason, std::string text) {
 
 void Pass::stop(const QueueEntry& entry, JobReason limit) {
   answer(entry.job, limit);
+  if (limit == JobReason::max_powered_nodes) return;  // jobs behind it may fit on nodes that are on
   if (limits_.stops_at_limits && entry.reservation == kNoReservation) stopped_[entry.partition] = true;
 }
 

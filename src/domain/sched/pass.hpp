@@ -229,6 +229,7 @@ class Pass {
   Flags full_;     // reservations in which a job waits: nothing starts past it
   std::map<std::pair<const Shape*, std::uint32_t>, Shape> narrowed_;  // to so many nodes
   std::map<const Shape*, std::optional<Holding>> when_idle_;
+  Bitmap powered_;  // with max_powered_nodes: those that are on, or will be
   struct LayeredShape {
     std::size_t starts = kInfinite32;  // it holds while started_ has so many
     const Shape* shape = nullptr;

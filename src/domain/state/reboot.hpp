@@ -31,5 +31,7 @@ void launch_when_ready(ClusterState& state, JobId id);
 
 /// The reboot that nobody has begun yet is not wanted any more. Internal to the room. Errors: reboot_in_progress.
 Errc cancel_reboot(ClusterState& state, model::NodeId id);
+/// Otherwise `scontrol reboot` leaves it as it is.
+bool takes_reboot_request(const model::Node& node, bool force);
 
 }  // namespace flurm::state

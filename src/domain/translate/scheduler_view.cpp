@@ -27,6 +27,7 @@ sched::Limits scheduler_limits(const conf::Config& config, const model::Backfill
   const conf::SchedulerOptions& options = config.sched_params;
   return {
       .backfill_jobs_max = options.bf_interval == -1 ? 0 : std::min(options.bf_max_job_test, model::kBackfillPlansMax),
+      .powered_nodes_max = config.slurmctld_params.max_powered_nodes,
       .stops_at_limits = options.assoc_limit_stop,
       .options = options,
       .het_priority = options.het_priority(),

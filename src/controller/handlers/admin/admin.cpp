@@ -16,9 +16,12 @@
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/node_changes.hpp"
 #include "model/job_defaults.hpp"
+#include "model/powered_nodes.hpp"
 #include "model/tres.hpp"
 #include "sched/types/extra_constraints.hpp"
+#include "state/reboot.hpp"
 #include "wire/msg/daemon_control.hpp"
+#include "wire/msg/return_code.hpp"
 #include "wire/msg/update_node.hpp"
 
 namespace flurm::ctld {
@@ -164,6 +167,16 @@ bool may_run_action(const Controller& c, const Call& call, const std::string& na
   return false;
 }
 
+bool powers_too_many(const state::ClusterState& state, const std::vector<model::NodeId>& nodes, std::uint32_t most) {
+  auto count = std::ranges::count_if(nodes, [&](model::NodeId id) { return !model::is_powered(*state.node(id)); });
+  if (count == 0 || most == kInfinite32) return false;
+  state.nodes.for_each([&](std::uint64_t, const auto& node) {
+    count += model::is_powered(*node) ? 1 : 0;
+    return true;
+  });
+  return count > most;
+}
+
 /// Nodes=, Nodes+= and Nodes-=. Errors: invalid_node_name.
 Result<void> set_partition_nodes(const state::ClusterState& state, model::Partition& partition,
                                  const std::string& text) {
@@ -202,16 +215,27 @@ io::Task<Answer> reboot_nodes(Controller& c, Call call) {
   if (!nodes) co_return rc_answer(call, Errc::invalid_node_name);
   if (!may_run_action(c, call, request->power_action_name, false)) co_return rc_answer(call, Errc::invalid_power_action);
   log(Level::info, "node.reboot_asked", {{"nodes", request->node_list}, {"uid", call.uid}, {"reason", request->reason}});
-  auto proposal = propose(c, call,
-                          state::RebootNodes{.nodes = std::move(*nodes),
-                                             .asap = (request->flags & kAsap) != 0,
-                                             .next_state = request->next_state,
-                                             .reason = request->reason,
-                                             .uid = call.uid,
-                                             .power_action = request->power_action_name,
-                                             .force = (request->flags & kForce) != 0});
-  Answer answer = co_await proposal;
-  co_return answer;
+  std::vector<model::NodeId> skipped = *nodes;
+  std::erase_if(skipped, [&](model::NodeId id) {
+    return state::takes_reboot_request(*snapshot->node(id), (request->flags & kForce) != 0);
+  });
+  if (!skipped.empty()) log(Level::info, "node.reboot_skipped", {{"nodes", state::node_list(*snapshot, skipped)}});
+  auto proposal = c.replica.propose(attributed(call.audit, state::RebootNodes{.nodes = std::move(*nodes),
+                                                                              .asap = (request->flags & kAsap) != 0,
+                                                                              .next_state = request->next_state,
+                                                                              .reason = request->reason,
+                                                                              .uid = call.uid,
+                                                                              .power_action = request->power_action_name,
+                                                                              .force = (request->flags & kForce) != 0}));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  c.info_cache.clear();
+  c.leader.schedule_soon();
+  if (skipped.empty() || reply->code != Errc::success || call.version < wire::v24_05)
+    co_return rc_answer(call, public_code(reply->code));
+  const std::string text =
+      fmt::format("Skipping reboot of nodes {} due to current node state.", state::node_list(*snapshot, skipped));
+  co_return answer(call, wire::MsgType::RESPONSE_SLURM_RC_MSG, wire::ReturnCode2{0, text});
 }
 
 io::Task<Answer> update_node(Controller& c, Call call) {
@@ -228,6 +252,9 @@ io::Task<Answer> update_node(Controller& c, Call call) {
   command.power_action = request->power_action_name.value_or("");
   if (!may_run_action(c, call, command.power_action, request->node_state == model::node_flag::power_up))
     co_return rc_answer(call, Errc::invalid_power_action);
+  if (request->node_state != kNoVal32 && request->node_state & model::node_flag::power_up &&
+      powers_too_many(*snapshot, *nodes, c.config->slurmctld_params.max_powered_nodes))
+    co_return rc_answer(call, call.version < wire::v24_05 ? Errc::invalid_node_state : Errc::max_powered_nodes);
   const auto addresses = one_for_each(request->node_addr, nodes->size());
   const auto hostnames = one_for_each(request->node_hostname, nodes->size());
   const auto instances = one_for_each(request->instance_id, nodes->size(), true);
@@ -249,7 +276,8 @@ io::Task<Answer> update_node(Controller& c, Call call) {
   const std::size_t left_out = std::erase_if(*nodes, [&](model::NodeId id) {
     return request->node_state != kNoVal32 && !may_become(*snapshot->node(id), request->node_state);
   });
-  if (nodes->empty()) co_return rc_answer(call, Errc::invalid_node_state);
+  const Errc refusal = call.version < wire::v25_11 ? Errc::invalid_node_state : Errc::invalid_node_state_transition;
+  if (nodes->empty()) co_return rc_answer(call, refusal);
   command.nodes = std::move(*nodes);
   command.uid = call.uid;
   if (request->node_state != kNoVal32) command.state = request->node_state;
@@ -267,7 +295,7 @@ io::Task<Answer> update_node(Controller& c, Call call) {
   log(Level::info, "node.update", {{"nodes", named}, {"uid", call.uid}, {"reason", request->reason.value_or("")}});
   auto proposal = propose(c, call, std::move(command));
   Answer answer = co_await proposal;
-  co_return left_out == 0 ? std::move(answer) : rc_answer(call, Errc::invalid_node_state);
+  co_return left_out == 0 ? std::move(answer) : rc_answer(call, refusal);
 }
 
 io::Task<Answer> update_partition(Controller& c, Call call) {

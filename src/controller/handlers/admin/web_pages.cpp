@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/health.hpp"
 #include "conf/lines.hpp"
 #include "conf/values.hpp"
 #include "translate/metrics.hpp"
@@ -47,6 +48,19 @@ rpc::MakePage restricted(Controller& c, rpc::MakePage page) {
   };
 }
 
+/// With ?verbose, it lists the controller's problems for root and SlurmUser.
+rpc::MakePage readiness_page(Controller& c) {
+  return [&authenticator = c.authenticator, slurm_user = c.slurm_user](const http::Request& request) -> rpc::WebPage {
+    if (!request.query.contains("verbose")) return {204, ""};
+    const Result<uid_t> uid = authenticator.token_user(token_in(request));
+    if (!uid) return {401, "details need a valid token of 'scontrol token', sent as 'Authorization: Bearer TOKEN'\n"};
+    if (*uid != 0 && *uid != slurm_user) return {403, "details are only for root and SlurmUser\n"};
+    std::string text = "ready\n";
+    for (const health::Problem& problem : health::problems()) text += problem.text + "\n";
+    return {200, std::move(text)};
+  };
+}
+
 rpc::MakePage metrics_page(Controller& c, const std::string& path) {
   const auto from_state = [&](std::string (*text)(const state::ClusterState&)) {
     return [text, state = c.replica.snapshot()](const http::Request&) { return rpc::WebPage{200, text(*state)}; };
@@ -76,7 +90,8 @@ rpc::MakePage metrics_page(Controller& c, const std::string& path) {
 
 rpc::MakePage web_page(Controller& c, const std::string& path) {
   if (path == "/") return fixed_page(200, kIndex);
-  if (path == "/readyz" || path == "/livez" || path == "/healthz") return fixed_page(204, "");
+  if (path == "/readyz") return readiness_page(c);
+  if (path == "/livez" || path == "/healthz") return fixed_page(204, "");
   if (!path.starts_with("/metrics")) return fixed_page(404, "no such endpoint; see / for a list\n");
   if (c.config->metrics_type != "metrics/openmetrics")
     return fixed_page(404, "metrics are disabled; set MetricsType=metrics/openmetrics in slurm.conf\n");

@@ -68,6 +68,9 @@ io::Task<Answer> create_nodes(Controller& c, Call call) {
                             ? "Only State=FUTURE and State=CLOUD allowed for nodes created by scontrol"
                             : "Only State=FUTURE, CLOUD, or EXTERNAL allowed for nodes created by scontrol");
   state::AddNodes command{.nodes = new_ones(*c.replica.snapshot(), *defs)};
+  // Scripts for earlier releases may create a node whenever they need it.
+  if (command.nodes.size() != defs->size() && call.version >= wire::v23_11)
+    co_return rc_answer(call, Errc::node_already_exists);
   if (command.nodes.size() > room_for_nodes(c, *c.replica.snapshot()))
     co_return refusal(call, call.version < wire::v23_11 ? Errc::error : Errc::node_table_full,
                       fmt::format("MaxNodeCount is {}", c.config->max_node_cnt));

@@ -29,7 +29,7 @@ Result<std::string> address_credential(const state::ClusterState& state, const s
   wire::NodeAddrs told;
   std::vector<std::string> known;
   for (const std::string& name : names)
-    if (const model::Node* node = state.node(name); node && !node->removed) {
+    if (const model::Node* node = state.node(name); node && !node->removed && !node->has(model::node_flag::external)) {
       known.push_back(name);
       told.addrs.push_back(resolved(node_address(*node)));
     }

@@ -198,11 +198,13 @@ const char* trouble(std::uint32_t status) {
 }
 
 /// What the daemon was started with (--extra, --instance-id, --instance-type) and is not known yet. Without such
-/// options what `scontrol` has set stays.
+/// options what `scontrol` has set stays, and with them until the machine has `booted` again.
 std::optional<state::UpdateNodes> said_of_itself(const model::Node& node, const wire::NodeRegistrationStatus& status,
-                                                 std::uint16_t format) {
+                                                 std::uint16_t format, bool booted) {
   state::UpdateNodes out{.nodes = {node.id}};
-  const auto differs = [](const std::string& said, const std::string& known) { return !said.empty() && said != known; };
+  const auto differs = [&](const std::string& said, const std::string& known) {
+    return !said.empty() && said != known && (booted || known.empty());
+  };
   if (differs(status.extra, node.extra)) out.extra = status.extra;
   if (format >= state::kHasCloudInstances) {
     if (differs(status.instance_id, node.instance_id)) out.instance_id = status.instance_id;
@@ -213,11 +215,17 @@ std::optional<state::UpdateNodes> said_of_itself(const model::Node& node, const 
 }
 
 /// A cloud node is where its daemon calls from: with cloud_reg_addrs, or, as since 23.11, where nothing else says.
+/// So is a node that has added itself.
 std::optional<state::UpdateNodes> cloud_address(const conf::Config& config, const model::Node* node,
-                                                const std::string& hostname, const std::string& peer) {
-  if (!node || !node->has(model::node_flag::cloud) || node->has(model::node_flag::powering_down)) return std::nullopt;
+                                                const wire::NodeRegistrationStatus& status, const std::string& peer) {
+  if (!node || node->has(model::node_flag::powering_down)) return std::nullopt;
+  const std::string& hostname = status.hostname;
+  const bool is_cloud = node->has(model::node_flag::cloud);
+  const bool added_itself = !is_cloud && node->has(model::node_flag::dynamic_norm) &&
+                            status.dynamic_type == wire::NodeRegistrationStatus::comes_by_itself;
+  if (!is_cloud && !added_itself) return std::nullopt;
   const bool unsaid = node->asleep() && !config.slurmctld_params.cloud_dns && node->config.address == node->config.name;
-  if (!config.slurmctld_params.cloud_reg_addrs && !unsaid) return std::nullopt;
+  if (!config.slurmctld_params.cloud_reg_addrs && !unsaid && !added_itself) return std::nullopt;
   std::string address = peer.substr(0, peer.rfind(':'));
   std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
   state::UpdateNodes out{.nodes = {node->id}};
@@ -281,7 +289,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     co_return rc_answer(call, Errc::invalid_node_name);
   }
   // First, because with the registration the jobs that wait for the node are sent to it.
-  if (auto moved = cloud_address(*c.config, snapshot->node(status->node_name), status->hostname, call.peer)) {
+  if (auto moved = cloud_address(*c.config, snapshot->node(status->node_name), *status, call.peer)) {
     auto moving = c.replica.propose(std::move(*moved));
     const Result<state::Reply> noted = co_await moving;
     if (!noted) co_return Answer::none();
@@ -312,6 +320,8 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   command.free_memory = status->free_mem;
   command.energy = node_energy(status->energy);
   command.boot_time = status->timestamp - status->up_time;
+  const model::Node* before = snapshot->node(status->node_name);
+  const bool booted = !before || before->asleep() || command.boot_time > before->boot_time + 1;
   command.daemon_start_time = status->slurmd_start_time;
   command.running_steps.emplace();
   for (const wire::StepId& step : status->step_id) {
@@ -362,7 +372,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
       io::spawn(handle_stray(c, snapshot->nodes.get(node->id), std::move(steps), was_down));
   }
   if (const model::Node* node = snapshot->node(status->node_name))
-    if (auto said = said_of_itself(*node, *status, snapshot->format)) {
+    if (auto said = said_of_itself(*node, *status, snapshot->format, booted)) {
       said->uid = call.uid;
       auto noting = c.replica.propose(std::move(*said));
       (void)co_await noting;

@@ -44,6 +44,7 @@ struct Limits {
   std::uint32_t waiting_max = kInfinite32;  // of Plan::waiting; the next pass tells of the others
   /// Whether to report expected starts. Without them, backfill ends as soon as no further job can start now.
   bool report_starts = true;
+  std::uint32_t powered_nodes_max = kInfinite32;  // max_powered_nodes
   bool stops_at_limits = false;  // assoc_limit_stop: nothing starts past a job in its partition that accounting's limits stop
   std::vector<std::string> closed_partitions;  // reduce_completing_frag: their jobs wait as if behind another one
   model::BackfillOptions options;

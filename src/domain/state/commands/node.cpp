@@ -17,8 +17,11 @@
 #include "state/format.hpp"
 #include "state/lifetime_rules.hpp"
 #include "state/node_rules.hpp"
+#include "state/node_selection.hpp"
+#include "state/node_update_rules.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
+#include "state/reservations.hpp"
 #include "state/resize.hpp"
 #include "state/restore.hpp"
 #include "state/site_rules.hpp"
@@ -247,16 +250,20 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
     if (node.base == NodeBase::future && node.has(node_flag::dynamic_norm)) node.base = NodeBase::unknown;
 
     const std::string low = shortfall(state, node, report);
+    const bool renews = state.format >= kRenewsInvalidReason;
+    const bool has_own_reason = node.has(node_flag::invalid_reg) && node.reason_uid == state.settings.slurm_user;
     if (!low.empty()) {
       node.flags |= node_flag::invalid_reg | node_flag::drain;
-      if (node.reason.empty()) set_reason(state, node, low, state.settings.slurm_user);
+      if (node.reason.empty() || (renews && has_own_reason && node.reason != low))
+        set_reason(state, node, low, state.settings.slurm_user);
       if (node.base == NodeBase::unknown) node.base = base_in_use(node);
       return;
     }
-    if (node.has(node_flag::invalid_reg)) {
-      node.flags &= ~(node_flag::invalid_reg | node_flag::drain);
+    if (node.has(node_flag::invalid_reg) && (has_own_reason || !renews)) {
+      node.flags &= ~node_flag::drain;
       node.reason.clear();
     }
+    node.flags &= ~node_flag::invalid_reg;
     if (node.has(node_flag::reboot_issued)) {
       // One that was switched on in the second in which it was told to reboot has not done so yet.
       const bool as_before = same_boot && needs_boot(node, node.features_wanted);
@@ -388,6 +395,10 @@ Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, co
     if (base_in_use(*node) != NodeBase::idle) return Errc::invalid_node_state;
     edit_node(state, id, [&](Node& changed) {
       changed.base = NodeBase::future;
+      if (state.format >= kForgetsInstance && changed.has(node_flag::dynamic_future)) {
+        changed.instance_id.clear();
+        changed.instance_type.clear();
+      }
       if (state.format >= kMapsFutureNodes) changed.flags &= ~node_flag::dynamic_future;
     });
   } else {
@@ -428,6 +439,21 @@ bool gres_may_become(const ClusterState& state, const Node& node, const std::str
     if (pool.devices != 0 && wanted != 0 && wanted != count(node.config.gres, pool.name)) return false;
   }
   return true;
+}
+
+void follow_node_sets(ClusterState& state) {
+  bool changed = false;
+  for (auto& each : state.partitions) {
+    if (each->nodesets.empty()) continue;
+    model::Partition partition = *each;
+    (void)resolve_partition(state, partition);  // a node of its list may have been deleted
+    if (partition == *each) continue;
+    each = std::make_shared<const model::Partition>(std::move(partition));
+    changed = true;
+  }
+  if (!changed) return;
+  state.partitions_changed = state.now;
+  follow_configuration(state);
 }
 
 }  // namespace
@@ -483,10 +509,12 @@ Reply apply_to(ClusterState& state, const UpdateNodes& command) {
     }
     // A node that takes jobs needs no reason.
     const Node& now = *state.node(id);
-    if (command.reason && now.base != NodeBase::down && !now.reason.empty() &&
+    const bool powers_down = state.format >= kKeepsPowerDownReason && now.has(node_flag::power_down);
+    if (command.reason && now.base != NodeBase::down && !now.reason.empty() && !powers_down &&
         !now.has(node_flag::drain | node_flag::fail | node_flag::reboot_requested | node_flag::reboot_issued))
       edit_node(state, id, [](Node& node) { node.reason.clear(); });
   }
+  if (command.features && state.format >= kFollowsNodeFeatures) follow_node_sets(state);
   return reply;
 }
 

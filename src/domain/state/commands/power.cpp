@@ -13,6 +13,7 @@
 #include "state/edit.hpp"
 #include "state/format.hpp"
 #include "state/node_rules.hpp"
+#include "state/node_update_rules.hpp"
 #include "state/reboot.hpp"
 
 namespace flurm::state {
@@ -53,7 +54,10 @@ void give_up_boot(const ClusterState& state, Node& node) {
   if (node.has(node_flag::power_down)) node.flags &= ~(node_flag::power_down | node_flag::drain);
   if (node.power.failures < kNoVal16) ++node.power.failures;
   // What an administrator said of it stays, and keeps it from being tried again.
-  if (!out_of_service(node)) set_reason(state, node, std::string(kNotResumed), state.settings.slurm_user);
+  if (!out_of_service(node))
+    set_reason(state, node, std::string(kNotResumed), state.settings.slurm_user);
+  else if (state.format >= kAppendsResumeTimeout && !node.reason.contains(kNotResumed))
+    set_reason(state, node, node.reason + " : " + std::string(kNotResumed), state.settings.slurm_user);
   node.base = NodeBase::down;
 }
 

@@ -19,6 +19,9 @@ using model::Node;
 using model::NodeBase;
 namespace node_flag = model::node_flag;
 
+constexpr std::uint32_t kExcludesReboot = node_flag::reboot_requested | node_flag::reboot_issued |
+                                          node_flag::power_down | node_flag::powered_down | node_flag::powering_down;
+
 /// "disks : reboot issued"
 void add_reason(const ClusterState& state, Node& node, std::string_view words) {
   if (state.format >= kKeepsNextState && node.reason.contains(words))
@@ -174,14 +177,16 @@ Errc cancel_reboot(ClusterState& state, model::NodeId id) {
   return Errc::success;
 }
 
+bool takes_reboot_request(const Node& node, bool force) {
+  return node.base != NodeBase::future && !(force ? node.asleep() : node.has(kExcludesReboot));
+}
+
 Reply apply_to(ClusterState& state, const RebootNodes& command) {
-  constexpr std::uint32_t kNot = node_flag::reboot_requested | node_flag::reboot_issued | node_flag::power_down |
-                                 node_flag::powered_down | node_flag::powering_down;
   for (model::NodeId id : command.nodes) {
     const Node* known = state.node(id);
-    if (!known || known->base == NodeBase::future || (command.force ? known->asleep() : known->has(kNot))) continue;
+    if (!known || !takes_reboot_request(*known, command.force)) continue;
     edit_node(state, id, [&](Node& node) {
-      node.flags = (node.flags & ~kNot) | node_flag::reboot_requested;
+      node.flags = (node.flags & ~kExcludesReboot) | node_flag::reboot_requested;
       node.next_state = command.next_state;
       node.reboot_action = command.power_action;
       if (!command.reason.empty()) set_reason(state, node, command.reason, command.uid);
