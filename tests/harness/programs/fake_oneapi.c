@@ -12,7 +12,11 @@ static int handles(uint32_t* count, long* out, long first, uint32_t all) {
   return *count = all, 0;
 }
 
-int zeInit(uint32_t flags) { return 0; }
+int zeInit(uint32_t flags) {
+  const char* hierarchy = getenv("ZE_FLAT_DEVICE_HIERARCHY");
+  const int is_by_card = hierarchy && !strcmp(hierarchy, "COMPOSITE") && getenv("ZE_ENABLE_PCI_ID_DEVICE_ORDER");
+  return is_by_card ? 0 : UNINITIALIZED;
+}
 int zeDriverGet(uint32_t* count, long* out) { return handles(count, out, 1, 1); }
 int zeDeviceGet(long driver, uint32_t* count, long* out) { return handles(count, out, 0, 3); }
 int zeDeviceGetProperties(long device, uint32_t* out) {
@@ -42,3 +46,8 @@ int zesFrequencySetRange(long domain, const double* range) {
   if (domain % 2 || range[0] != range[1]) return INVALID_ARGUMENT;
   return put("graphics", domain / 2, range[0] == -1 ? 0 : range[0]);
 }
+
+/* Slurm's plugin also logs these. */
+int zeDriverGetApiVersion(long driver, uint32_t* out) { return *out = 0x10000, 0; }
+int zeDriverGetProperties(long driver, void* out) { return 0; }
+int zesFrequencyGetRange(long domain, double* range) { return range[0] = 200, range[1] = 1600, 0; }
