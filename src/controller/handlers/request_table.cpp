@@ -80,6 +80,7 @@ const std::map<MsgType, Route>& routes() {
       {REQUEST_CANCEL_JOB_STEP, {cancel_step, concerned}},
       {REQUEST_UPDATE_JOB_STEP, {update_step, concerned}},
       {REQUEST_JOB_STEP_INFO, {step_info, concerned}},
+      {REQUEST_STEP_BY_CONTAINER_ID, {steps_by_container_id, concerned}},
       {REQUEST_STEP_LAYOUT, {step_layout_reply, concerned}},
       {REQUEST_JOB_SBCAST_CRED, {sbcast_credential, concerned, Errc::success, Of::cluster, false}},
       // nodes' reports

@@ -301,6 +301,8 @@ constexpr MessageInfo kRows[] = {
     row<JobStepCreateResponse>(RESPONSE_JOB_STEP_CREATE),
     row<JobStepKill>(REQUEST_CANCEL_JOB_STEP),
     row<UpdateJobStep>(REQUEST_UPDATE_JOB_STEP),
+    row<ContainerIdRequest>(REQUEST_STEP_BY_CONTAINER_ID, since(v23_02)),
+    row<ContainerIdResponse>(RESPONSE_STEP_BY_CONTAINER_ID, since(v23_02)),
     row<Suspend>(REQUEST_SUSPEND),
     row<StepComplete>(REQUEST_STEP_COMPLETE),
     row<CompleteJobAllocation>(REQUEST_COMPLETE_JOB_ALLOCATION),

@@ -107,6 +107,7 @@ Answer shut_down(Controller& c, const Call& call);
 
 Answer license_info(Controller& c, const Call& call);
 Answer step_info(Controller& c, const Call& call);
+Answer steps_by_container_id(Controller& c, const Call& call);
 Answer reservation_info_all(Controller& c, const Call& call);
 Answer federation_info(Controller& c, const Call& call);
 Answer burst_buffer_info(Controller& c, const Call& call);

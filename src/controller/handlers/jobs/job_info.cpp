@@ -8,7 +8,9 @@
 #include "handlers/access/visibility.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/clock.hpp"
+#include "leader/defer_batch.hpp"
 #include "state/burst_buffers.hpp"
+#include "state/edit.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/job_info.hpp"
@@ -245,6 +247,30 @@ Answer step_info(Controller& c, const Call& call) {
   return long_answer(call, wire::MsgType::RESPONSE_JOB_STEP_INFO, make);
 }
 
+Answer steps_by_container_id(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::ContainerIdRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  if (request->container_id.empty()) return rc_answer(call, Errc::einval);
+  const auto state = c.state_for(call);
+  const Viewer viewer(c, *state, call, request->show_flags);
+  return long_answer(call, wire::MsgType::RESPONSE_STEP_BY_CONTAINER_ID, [state, viewer, wanted = *request] {
+    wire::ContainerIdResponse response{std::vector<wire::StepId>()};
+    state->steps.for_each([&](std::uint64_t, const auto& step) {
+      if (step->request->container_id.str() != wanted.container_id) return true;
+      const Job* job = state->job(step->job);
+      if (!job || !viewer.sees(*job) || (wanted.uid != wanted.kAnyUser && wanted.uid != job->request->user_id))
+        return true;
+      wire::StepId& id = response.steps->emplace_back();
+      id.job_id = job->id;
+      id.sluid = job->sluid;
+      id.step_id = step->number();
+      id.step_het_comp = step->component();
+      return true;
+    });
+    return response;
+  });
+}
+
 Answer job_states(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobStateRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
@@ -297,6 +323,8 @@ Answer job_ready(Controller& c, const Call& call) {
   if (job->state.has(model::job_flag::configuring)) return rc_answer(call, Errc::eagain);
   if (job->state.running() || job->state.suspended())
     ready.return_code = wire::ready_node_state | wire::ready_job_state | wire::ready_prolog_state;
+  if (!job->request->batch && waits_for_prologs(c, *job) && state::open_prologs(*state, job->id))
+    ready.return_code &= ~std::uint32_t{wire::ready_prolog_state};
   if (job->state.ended()) return rc_answer(call, Errc::invalid_partition_name);  // Slurm's way to say: it is over
   return answer(call, wire::MsgType::RESPONSE_JOB_READY, ready);
 }

@@ -74,4 +74,12 @@ void fields(Archive& ar, JobStepInfoResponse& m) {
   ar("stepmgr_jobs", m.stepmgr_jobs, since(v24_05));
 }
 
+void fields(Archive& ar, ContainerIdRequest& m) {
+  ar("show_flags", m.show_flags);
+  ar("container_id", m.container_id);
+  ar("uid", m.uid);
+}
+
+void fields(Archive& ar, ContainerIdResponse& m) { ar("steps", m.steps); }
+
 }  // namespace flurm::wire

@@ -56,4 +56,21 @@ struct JobStepInfoResponse {
 };
 void fields(codec::Archive& ar, JobStepInfoResponse& m);
 
+/// REQUEST_STEP_BY_CONTAINER_ID.
+struct ContainerIdRequest {
+  static constexpr std::uint32_t kAnyUser = 99;  // SLURM_AUTH_NOBODY
+  std::uint16_t show_flags = 0;
+  std::string container_id;
+  std::uint32_t uid = kAnyUser;
+  bool operator==(const ContainerIdRequest&) const = default;
+};
+void fields(codec::Archive& ar, ContainerIdRequest& m);
+
+/// RESPONSE_STEP_BY_CONTAINER_ID.
+struct ContainerIdResponse {
+  std::optional<std::vector<StepId>> steps;
+  bool operator==(const ContainerIdResponse&) const = default;
+};
+void fields(codec::Archive& ar, ContainerIdResponse& m);
+
 }  // namespace flurm::wire
