@@ -12,4 +12,13 @@ inline bool defers_batch(const ControllerContext& context) {
          context.replica.format() >= state::kHasPrologFlags;
 }
 
+/// Whether the job's script, or the command of its salloc, starts after the prologs of all its nodes. Without a Prolog
+/// an allocation need not wait, which would delay each srun.
+inline bool waits_for_prologs(const ControllerContext& context, const model::Job& job) {
+  if (job.request->batch) return defers_batch(context);
+  const std::uint16_t flags = context.config->prolog_flags;
+  return flags & conf::kPrologAlloc && !(flags & conf::kPrologNoHold) && !context.config->prolog.empty() &&
+         context.replica.format() >= state::kHasPrologFlags;
+}
+
 }  // namespace flurm::ctld

@@ -57,13 +57,12 @@ bool has_node(const model::Job& job, model::NodeId node) { return job.allocation
 
 constexpr std::uint64_t kPrologPollMs = 100;
 
-/// The script of the job waits for the prolog of a node that it still has.
+/// The job waits for the prolog of a node that it still has.
 bool awaits_prologs(const ControllerContext& context, JobId id) {
-  if (!defers_batch(context)) return false;
   const auto state = context.replica.snapshot();
   const Effect* prologs = state::open_prologs(*state, id);
   const model::Job* job = state->job(id);
-  if (!prologs || !job->request->batch || !(job->state.running() || job->state.suspended())) return false;
+  if (!prologs || !waits_for_prologs(context, *job) || !(job->state.running() || job->state.suspended())) return false;
   const auto& completed = prologs->as<state::effect::LaunchPrologs>().completed;
   return !std::ranges::all_of(job->allocation->shares, [&](const model::NodeShare& share) {
     return std::ranges::binary_search(completed, share.node);
@@ -408,7 +407,7 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   if (!answered) {
     log_retry("job.prolog_retry", effect.job, node->config.name, attempt, answered.error());
     auto draining = drain_if_rejecting(id, answered.error().code, rejections);
-    const bool has_script = !job->het || job->het->offset == 0;
+    const bool has_script = job->request->batch && (!job->het || job->het->offset == 0);
     if (const bool is_drained = co_await draining; is_drained && has_script && awaits_prologs(context_, effect.job)) {
       auto moving = requeue_unstarted(effect);
       co_await moving;
@@ -419,7 +418,7 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   if (*answered != Errc::success)
     log(Level::error, "job.prolog_refused",
         {{"job_id", effect.job.v}, {"node", node->config.name}, {"rc", static_cast<std::int32_t>(*answered)}});
-  if (*answered != Errc::success && defers_batch(context_)) {  // no report will come
+  if (*answered != Errc::success && waits_for_prologs(context_, *job)) {  // no report will come
     auto closing = propose(state::EffectsDone{.effects = {effect.id}, .node = id});
     co_await closing;
   }

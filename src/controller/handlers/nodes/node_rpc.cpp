@@ -421,11 +421,11 @@ io::Task<Answer> prolog_complete(Controller& c, Call call) {
   if (report && report->prolog_rc != 0)
     log(Level::error, "job.prolog_failed",
         {{"job_id", report->step_id.job_id.v}, {"node", report->node_name}, {"rc", report->prolog_rc}});
-  if (!report || report->prolog_rc != 0 || !defers_batch(c)) co_return rc_answer(call, Errc::success);
+  if (!report || report->prolog_rc != 0) co_return rc_answer(call, Errc::success);
   const auto snapshot = c.replica.snapshot();
   const state::Effect* prologs = state::open_prologs(*snapshot, report->step_id.job_id);
   const model::Node* node = snapshot->node(report->node_name);
-  if (!prologs || !node) co_return rc_answer(call, Errc::success);
+  if (!prologs || !node || !waits_for_prologs(c, *snapshot->job(prologs->job))) co_return rc_answer(call, Errc::success);
   auto proposal = c.replica.propose(state::EffectsDone{.effects = {prologs->id}, .node = node->id});
   const Result<state::Reply> reply = co_await proposal;
   co_return reply ? rc_answer(call, Errc::success) : Answer::none();
