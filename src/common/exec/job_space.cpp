@@ -260,6 +260,7 @@ Result<Fd> make_space(const StepSpace& space, const TrustedDir& base, const Trus
   FLURM_TRY_VOID(place.create_file(kHolder, 0600));
   SpawnSpec script{.program = space.init_script, .env = space.init_env};
   script.env.push_back("SLURM_JOB_MOUNTPOINT_SRC=" + place.path(private_name(job_id)));
+  FLURM_TRY_VOID(place.ensure_directory(private_name(job_id), 0711));  // the script may mount something there
   FLURM_TRY_VOID(run_space_script(script, kInitScriptS));
   FLURM_TRY(const std::vector<SpaceSource> sources, make_sources(space, place, job_id, owner));
   FLURM_TRY(const TrustedDir others, place.ensure_directory("ns", 0700));

@@ -188,6 +188,9 @@ Hardware hardware_of(const conf::Config& config, const conf::NodeDef& node, Hard
     hardware.sockets = node.sockets;
     hardware.cores_per_socket = node.cores_per_socket;
     hardware.threads_per_core = node.threads_per_core;
+  } else if (node.threads_per_core < hardware.threads_per_core &&
+             node.sockets * node.cores_per_socket == hardware.sockets * hardware.cores_per_socket) {
+    hardware.usable_threads = node.threads_per_core;
   }
   return hardware;
 }

@@ -147,7 +147,8 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep&
   job->facts.user_name = user->name;
   const NodeSetup& setup = node_.setup;
   const auto cores = node_cores(order.cred, setup.facts.node_name);
-  if (cores) place.cpus = step_cpus(order.cred, *cores, setup.hardware.cpus);
+  const std::uint32_t usable = setup.hardware.usable_threads;
+  if (cores) place.cpus = step_cpus(order.cred, *cores, usable != 0 ? cores->count * usable : setup.hardware.cpus);
   order.node_cpus = static_cast<std::uint16_t>(place.cpus);
   order.job_core_spec = order.cred.job_core_spec;
   order.cpus_per_task = cpus_per_task_on(order, place.node_rank);

@@ -1,6 +1,8 @@
 // noded/reporting/client_reporter.cpp — see client_reporter.hpp.
 #include "noded/reporting/client_reporter.hpp"
 
+#include <sys/wait.h>
+
 #include <algorithm>
 #include <csignal>
 
@@ -128,6 +130,12 @@ wire::StepId ClientReporter::step_id(const exec::StepKey& key) const {
 }
 
 io::Task<void> ClientReporter::tell_launch(exec::StepState state) {
+  // A plugin or PAM has refused the step. srun reports its job as failed only if it has seen a task fail.
+  if (state.end && static_cast<Errc>(state.end->slurm_rc) == Errc::node_execve_failed && !state.tasks.empty()) {
+    std::vector<std::uint32_t> first(1, state.tasks.front().global_id);
+    auto failing = tell_exits(state, W_EXITCODE(1, 0), std::move(first));
+    co_await failing;
+  }
   wire::LaunchTasksResponse message;
   message.step_id = step_id(state.key);
   if (state.end) message.return_code = static_cast<std::uint32_t>(launch_code(static_cast<Errc>(state.end->slurm_rc)));

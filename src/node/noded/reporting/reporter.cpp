@@ -8,6 +8,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "exec/plugstack.hpp"
 #include "exec/pmix_directory.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -73,6 +74,11 @@ wire::StepComplete step_completion(const exec::StepState& state, const std::vect
   if (state.end && state.end->slurm_rc != 0 && report.step_rc == 0) {
     report.step_rc = static_cast<std::uint32_t>(state.end->slurm_rc);
   }
+  // Accounting would take the code of a refusal for a signal, and record the step as cancelled.
+  if (const auto code = static_cast<Errc>(state.end ? state.end->slurm_rc : 0);
+      code == Errc::node_execve_failed || code == exec::kPluginFailed || code == Errc::spank_job_failed ||
+      code == Errc::spank_node_failed)
+    report.step_rc = W_EXITCODE(1, 0);
   report.jobacct = step_accounting(state, tres);
   return report;
 }

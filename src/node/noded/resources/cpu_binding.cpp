@@ -83,11 +83,12 @@ Cpus abstract_cpus(const wire::Bits& allocated, const CoreRange& cores, std::uin
                    std::size_t size) {
   Cpus cpus(size);
   const std::size_t threads = std::max<std::size_t>(node.threads_per_core, 1);
+  const std::size_t usable = node.usable_threads != 0 ? node.usable_threads : threads;
   const std::size_t real = std::size_t{node.sockets} * node.cores_per_socket;
   const std::size_t known = std::min<std::size_t>(std::size_t{cores.sockets} * cores.cores_per_socket, real);
   for (std::uint32_t i = 0; i < cores.count && known > 0; ++i) {
     if (!allocated.test(cores.first + i)) continue;
-    for (std::size_t t = 0; t < threads; ++t) cpus[((i % known) % size * threads + t) % size] = true;
+    for (std::size_t t = 0; t < usable; ++t) cpus[((i % known) % size * threads + t) % size] = true;
   }
   // Threads that the job set aside for the system, from the last of each kind on.
   if (core_spec == kNoVal16 || !(core_spec & kCoreSpecThread)) return cpus;
@@ -430,7 +431,8 @@ NodeShape shape_of(const Hardware& hardware) {
   return {.cpus = hardware.cpus,
           .sockets = hardware.sockets,
           .cores_per_socket = hardware.cores_per_socket,
-          .threads_per_core = hardware.threads_per_core};
+          .threads_per_core = hardware.threads_per_core,
+          .usable_threads = hardware.usable_threads};
 }
 
 Bitmap allocated_cpus(const wire::Bits& allocated, const CoreRange& cores, std::uint16_t core_spec,

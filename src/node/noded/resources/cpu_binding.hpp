@@ -24,6 +24,7 @@ Result<CpuMap> detect_cpus(bool efficiency_cores);
 /// The node as Slurm was told it is, which may be more or less than the machine.
 struct NodeShape {
   std::uint16_t cpus = 1, sockets = 1, cores_per_socket = 1, threads_per_core = 1;
+  std::uint16_t usable_threads = 0;  ///< see Hardware
 };
 
 NodeShape shape_of(const Hardware& hardware);

@@ -11,6 +11,7 @@ struct Hardware {
   std::uint16_t cpus = 1, boards = 1, sockets = 1, cores_per_socket = 1, threads_per_core = 1;
   std::uint64_t memory_mib = 1;
   std::string arch, os;  ///< "x86_64"; "Linux 6.1.0 #1 SMP …"
+  std::uint16_t usable_threads = 0;  ///< of each core, if the node is configured with fewer than it has; else 0
   bool operator==(const Hardware&) const = default;
 };
 
