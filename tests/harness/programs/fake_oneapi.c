@@ -7,6 +7,14 @@
 
 enum { UNINITIALIZED = 0x78000001, INVALID_ARGUMENT = 0x78000004 };
 
+/* Slurm's plugin does not set the types of its structures. */
+static int has_type(const uint32_t* structure, uint32_t type) {
+#ifdef ANY_TYPE
+  return 1;
+#endif
+  return structure[0] == type;
+}
+
 static int handles(uint32_t* count, long* out, long first, uint32_t all) {
   for (uint32_t i = 0; out && i < *count; ++i) out[i] = first + i;
   return *count = all, 0;
@@ -20,7 +28,7 @@ int zeInit(uint32_t flags) {
 int zeDriverGet(uint32_t* count, long* out) { return handles(count, out, 1, 1); }
 int zeDeviceGet(long driver, uint32_t* count, long* out) { return handles(count, out, 0, 3); }
 int zeDeviceGetProperties(long device, uint32_t* out) {
-  if (out[0] != 3) return INVALID_ARGUMENT;
+  if (!has_type(out, 3)) return INVALID_ARGUMENT;
   out[4] = device < 2 ? 1 : 3;
   strncpy((char*)&out[28], "Intel(R) Data Center GPU Max 1550", 256);
   return 0;
@@ -28,7 +36,7 @@ int zeDeviceGetProperties(long device, uint32_t* out) {
 int zesDevicePciGetProperties(long device, uint32_t* out) {
   if (!getenv("ZES_ENABLE_SYSMAN")) return UNINITIALIZED;
   out[5] = 0x1a + device;
-  return out[0] == 2 ? 0 : INVALID_ARGUMENT;
+  return has_type(out, 2) ? 0 : INVALID_ARGUMENT;
 }
 int zesDeviceEnumFrequencyDomains(long device, uint32_t* count, long* out) {
   return handles(count, out, 2 * device, 2);
@@ -36,7 +44,7 @@ int zesDeviceEnumFrequencyDomains(long device, uint32_t* count, long* out) {
 int zesFrequencyGetProperties(long domain, uint32_t* out) {
   out[4] = domain % 2;
   *(uint8_t*)&out[7] = domain % 2 == 0;
-  return out[0] == 9 ? 0 : INVALID_ARGUMENT;
+  return has_type(out, 9) ? 0 : INVALID_ARGUMENT;
 }
 int zesFrequencyGetAvailableClocks(long domain, uint32_t* count, double* mhz) {
   for (uint32_t i = 0; mhz && i < *count; ++i) mhz[i] = 200 + 50 * i;
