@@ -17,7 +17,6 @@ namespace {
 
 using model::Topology;
 using model::Torus;
-using Kind = Topology::Kind;
 
 constexpr std::size_t kRingNodesMax = 16;      // slurm 26.05 src/plugins/topology/ring/ring_record.h MAX_RING_SIZE
 constexpr std::uint32_t kBlockLevelsMax = 16;  // the same for blocks, MAX_BLOCK_LEVELS
@@ -36,7 +35,7 @@ struct Described {
   };
   std::string name = "default";
   bool cluster_default = false;
-  std::optional<Kind> kind;
+  std::optional<Topology::Kind> kind;
   bool steps_by_name = false;
   std::vector<SwitchDef> switches;
   std::vector<model::TopologyUnit> units;
@@ -118,21 +117,21 @@ class YamlReader {
   bool topology(const Yaml& value, Described& d) {
     return text(value, "topology", d.name) &&
            member(value, "cluster_default", [&](const Yaml& yes) { return flag(yes, d.cluster_default); }) &&
-           kind(value, "block", Kind::block, "fields tree and flat", d, [&](const Yaml& v) { return blocks(v, d); }) &&
+           kind(value, "block", Topology::Kind::block, "fields tree and flat", d, [&](const Yaml& v) { return blocks(v, d); }) &&
            member(value, "flat", [&](const Yaml& v) { return flat(v, d); }) &&
-           kind(value, "ring", Kind::ring, "fields block, tree and flat", d,
+           kind(value, "ring", Topology::Kind::ring, "fields block, tree and flat", d,
                 [&](const Yaml& v) {
                   return member(v, "rings", [&](const Yaml& all) { return units(all, "ring", d); });
                 }) &&
            kind(
-               value, "torus3d", Kind::torus3d, "fields block, tree, flat and ring", d,
+               value, "torus3d", Topology::Kind::torus3d, "fields block, tree, flat and ring", d,
                [&](const Yaml& v) { return member(v, "toruses", [&](const Yaml& all) { return toruses(all, d); }); }) &&
-           kind(value, "tree", Kind::tree, "fields block and flat", d, [&](const Yaml& v) {
+           kind(value, "tree", Topology::Kind::tree, "fields block and flat", d, [&](const Yaml& v) {
              return member(v, "switches", [&](const Yaml& all) { return switches(all, d); });
            });
   }
   template <class F>
-  bool kind(const Yaml& of, const char* name, Kind kind, const char* others, Described& d, F read) {
+  bool kind(const Yaml& of, const char* name, Topology::Kind kind, const char* others, Described& d, F read) {
     return member(of, name, [&](const Yaml& value) {
       if (!dictionary(value)) return false;
       if (value.members.empty()) return true;
@@ -147,7 +146,7 @@ class YamlReader {
     if (!has_options && !flag(value, wanted)) return false;
     if (!wanted) return true;
     if (d.kind) return wrong("Field flat is mutually exclusive with other plugins", kOther);
-    d.kind = Kind::flat;
+    d.kind = Topology::Kind::flat;
     return member(value, "alpha_step_rank", [&](const Yaml& yes) { return flag(yes, d.steps_by_name); });
   }
   bool units(const Yaml& all, const char* what, Described& d) {
@@ -217,22 +216,22 @@ class Maker {
     out.kind = *d.kind;
     out.steps_by_name = d.steps_by_name;
     switch (out.kind) {
-      case Kind::flat:
+      case Topology::Kind::flat:
         return out;
-      case Kind::tree:
+      case Topology::Kind::tree:
         FLURM_TRY_VOID(set_switches(d.switches, out));
         return out;
-      case Kind::block:
+      case Topology::Kind::block:
         FLURM_TRY_VOID(set_units(d.units, "Block", out));
         FLURM_TRY_VOID(set_block_sizes(d.block_sizes, out));
         return out;
-      case Kind::ring:
+      case Topology::Kind::ring:
         FLURM_TRY_VOID(set_units(d.units, "Ring", out));
         for (const model::TopologyUnit& ring : out.units)
           if (count(ring) > kRingNodesMax)
             return fatal(fmt::format("Ring ({}) is bigger than {}", ring.name, kRingNodesMax));
         return out;
-      case Kind::torus3d:
+      case Topology::Kind::torus3d:
         FLURM_TRY_VOID(set_toruses(d.toruses, out));
         return out;
     }
@@ -395,17 +394,17 @@ Result<std::vector<Described>> describe(const Config& config, const std::string&
   Described d;
   const std::string& plugin = config.topology_plugin;
   if (plugin == "topology/tree" && !conf.switches.empty()) {
-    d.kind = Kind::tree;
+    d.kind = Topology::Kind::tree;
     d.switches = std::move(conf.switches);
   } else if (plugin == "topology/block" && !conf.blocks.empty()) {
-    d.kind = Kind::block;
+    d.kind = Topology::Kind::block;
     for (const BlockDef& block : conf.blocks) d.units.push_back({block.name, compress_hosts(block.nodes)});
     for (const std::string_view size : split_list(conf.block_sizes)) {
       std::int64_t& value = d.block_sizes.emplace_back(0);
       (void)std::from_chars(size.data(), size.data() + size.size(), value);
     }
   } else if (plugin == "topology/ring" && !conf.rings.empty()) {
-    d.kind = Kind::ring;
+    d.kind = Topology::Kind::ring;
     for (const BlockDef& ring : conf.rings) d.units.push_back({ring.name, compress_hosts(ring.nodes)});
   } else {
     return std::vector<Described>{};
