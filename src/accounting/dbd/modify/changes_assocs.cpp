@@ -209,7 +209,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
         return Outcome::refused(Errc::invalid_parent_account,
                                 fmt::format("{} is a child of {}; move it first", parent->account, old->account));
       auto moved = acct::move_account(books, old->id, wish.parent_acct, change.now);
-      if (!moved) continue;
+      if (!moved && (moved.error().code != Errc::same_parent_account || in_words(wish).empty())) continue;
     }
     names.push_back(name);
     const acct::Assoc& before = *books.assocs().find(placed.assoc->id);
