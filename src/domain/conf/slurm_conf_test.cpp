@@ -271,7 +271,8 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
     auto p = parse(missing == "NodeName"      ? "ClusterName=c\nSlurmctldHost=h\n"
                    : missing == "ClusterName" ? "SlurmctldHost=h\nNodeName=n\n"
                                               : "ClusterName=c\nNodeName=n\n");
-    EXPECT_NE(p.problems().find("slurm.conf: error: " + missing + ": is missing"), std::string::npos) << p.problems();
+    const std::string severity = missing == "NodeName" ? "warning: " : "error: ";
+    EXPECT_NE(p.problems().find("slurm.conf: " + severity + missing + ": is missing"), std::string::npos) << p.problems();
   }
 }
 

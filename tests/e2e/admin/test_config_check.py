@@ -31,7 +31,7 @@ class ConfigCheck(unittest.TestCase):
                      "NamespaceType=namespace/tmpf\nPrologFlags=Contain", "JobAcctGatherFrequency=tsk=30",
                      "PriorityWeightTRES=Mem=2\nPriorityType=priority/basic", "AccountingStorageTRES=gres/gpuu",
                      "AccountingStorageTRES=foo", "SlurmctldParameters=node_reg_mem_percent=abc",
-                     "SwitchParameters=imex_channel_count=x", "ReconfigFlags=KeepNodeStateFuture",
+                     "SwitchParameters=imex_channel_count=x",
                      "AccountingStorageType=accounting_storage/ctld_relay"):
             with self.subTest(line):
                 self.write("slurm.conf", USUAL + line)

@@ -364,7 +364,7 @@ class DropIn(unittest.TestCase):
                       "--parameters x",
             "slurmdbd": "-D -R -Rsite -s -u -v -n 1",
         }
-        silent = {"slurmctld": {"-i"}, "slurmd": {"-d", "-F", "--ca-cert-file", "--parameters"}, "slurmdbd": {"-R"}}
+        silent = {"slurmctld": {"-i"}, "slurmd": {"-d", "--ca-cert-file"}, "slurmdbd": {"-R"}}
         for name, options in taken.items():
             for last in ("-V", "--version", "-h", "--help"):
                 status, said = self.command(name, *options.split(), last)
