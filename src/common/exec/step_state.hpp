@@ -74,6 +74,7 @@ struct StepState {
   bool launch_told = false;
   bool kill_wanted = false;              ///< a task asked for the end of the whole step
   bool kills_gently = false;             ///< with that: SIGTERM first, and SIGKILL after KillWait
+  bool kill_is_success = false;          ///< with that: the program has aborted with status 0
   std::uint16_t x11_display = 0;         ///< of the extern step: for the job's tasks on this node; 0: none
   std::string xauthority;                ///< file with the key to it
   std::string node_above;                ///< as in StepLaunch

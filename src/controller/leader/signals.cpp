@@ -38,7 +38,7 @@ bool is_for_script(const Effect& effect) {
 }
 
 io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node, const model::Job& job,
-                                    const Effect& effect) {
+                                    const Effect& effect, const state::ClusterState& state) {
   if (const auto* suspend = std::get_if<SuspendJob>(&effect.action)) {
     wire::SuspendInt message;
     message.step_id.job_id = effect.job;
@@ -53,6 +53,9 @@ io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node,
   if (const auto* to_step = std::get_if<SignalStep>(&effect.action)) {
     message.signal = to_step->signal;
     message.step_id = step_id(effect.job, to_step->step);
+    if (const model::Step* step = signalled_step(state, effect);
+        step && step->request->flags & model::step_flag::no_signal_failure)
+      message.flags = kill_flag::no_sig_fail;
     const auto type = to_step->terminate ? wire::MsgType::REQUEST_TERMINATE_TASKS : wire::MsgType::REQUEST_SIGNAL_TASKS;
     return delivery.order(node, type, message);
   }
@@ -164,7 +167,7 @@ io::Task<Effects::Tried> Effects::signal_once(const Effect& effect, model::NodeI
         {{"job_id", effect.job.v}, {"node", node->config.name}, {"attempts", attempt}});
     co_return Tried{.over = true};
   }
-  auto ordering = order_signal(delivery_, *node, *job, effect);
+  auto ordering = order_signal(delivery_, *node, *job, effect, *state);
   const Result<Errc> answered = co_await ordering;
   if (answered && *answered != Errc::transition_state_no_update) co_return Tried{.over = true};
   log(answered ? Level::verbose : Level::warn, "job.signal_retry",

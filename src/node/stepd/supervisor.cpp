@@ -347,6 +347,7 @@ exec::StepState Supervisor::state() const {
   state.clients = clients_;
   state.launch_told = launch_told_;
   state.kill_wanted = kill_wanted_;
+  state.kill_is_success = kill_is_success_;
   state.kills_gently = kill_wanted_ && !oom_killed_step_;
   state.x11_display = x11_ ? x11_->display() : std::uint16_t{0};
   state.xauthority = x11_ ? x11_->xauthority() : "";

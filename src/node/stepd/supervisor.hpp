@@ -247,7 +247,7 @@ class Supervisor {
   bool met_others_ = false;     ///< than the daemon that the launch came from
   bool files_are_done_ = true;  ///< nothing hangs in one
   bool begun_ = false;  ///< the daemon cannot give the order up any more
-  bool oom_killed_step_ = false;
+  bool oom_killed_step_ = false, kill_is_success_ = false;
   bool everyone_gone_ = false, wound_up_ = false, launch_told_ = false, kill_wanted_ = false,
        left_processes_ = false;
   std::size_t epilogs_done_ = 0;  ///< of the first task due

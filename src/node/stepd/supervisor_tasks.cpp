@@ -308,6 +308,7 @@ void Supervisor::handle_pmix() {
   else
     log_line(fmt::format("task {} aborted the step: status {}: {}", abort->task, abort->status, abort->text));
   tell_abort(*abort);
+  if (!kill_wanted_) kill_is_success_ = abort->task != kNoVal32 && abort->status == 0;
   kill_wanted_ = true;
   tell_daemons();
 }

@@ -21,6 +21,7 @@ int main(int argc, char **argv) {
   pmix_proc_t self;
   if (PMIx_Init(&self, NULL, 0) != PMIX_SUCCESS) return 1;
   if (argc > 1 && argv[1][0] == 'a') PMIx_Abort(5, "asked to", NULL, 0);
+  if (argc > 1 && argv[1][0] == 'z') PMIx_Abort(0, "done", NULL, 0);
   if (argc > 1 && argv[1][0] == 'k') {
     const char *keys[] = {PMIX_ANL_MAP, PMIX_TMPDIR, PMIX_NSDIR};
     pmix_value_t *value;
@@ -87,7 +88,11 @@ class Heterogeneous(unittest.TestCase):
             for programs in "./ranks abort : -N1 ./ranks wait", "./ranks wait : -N1 ./ranks abort":
                 with self.subTest(allocation + programs):
                     ends = self.c.first_matches(allocation, "-v -N1 " + programs, r"task exit .*status=(\w+)", 2)
-                    self.assertEqual(ends, ["0x0009"] * 2)
+                    self.assertEqual(ends, ["0x000f"] * 2)
+
+    def test_an_abort_with_status_zero_succeeds(self):
+        pathlib.Path(self.c.work, "mixed").write_text("0 ./ranks zero\n1 ./ranks wait\n")
+        self.c.run("srun", "--mpi=pmix", "-N2", "--multi-prog", "mixed", timeout=60)
 
     def test_pmi2(self):
         barrier = self.c.dir + "/etc/barrier"

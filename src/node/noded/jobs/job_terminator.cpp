@@ -334,6 +334,7 @@ io::Task<Errc> JobTerminator::signal(wire::CancelTasks request, std::uint32_t ui
   for (const auto& [step_id, link] : job->steps) {
     const bool batch = step_id == kBatchStep;
     const bool chosen = whole || batch_only ? batch : steps_only ? !batch : step_id == request.step_id.step_id;
+    if (chosen && request.flags & kill_flag::no_sig_fail) link->signals_succeed = true;
     if (chosen) io::spawn(pass_signal(link, signal, taken.emplace_back(node_.loop)));
   }
   // A supervisor that is slow finds the signal when it goes on. A sender that had given up by then would send it again.

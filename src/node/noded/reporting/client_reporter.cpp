@@ -94,7 +94,10 @@ io::Task<void> ClientReporter::tell_killed(exec::StepState state) {
 io::Task<void> ClientReporter::tell(ClientReporter& self, NodeJobPtr job, StepLink::Ptr link) {
   link->telling = true;
   while (true) {
-    auto telling = self.tell_next(link->state());
+    exec::StepState state = link->state();
+    for (exec::TaskState& task : state.tasks)
+      if (link->signals_succeed && WIFSIGNALED(static_cast<int>(task.wait_status))) task.wait_status = 0;
+    auto telling = self.tell_next(std::move(state));
     const auto told = co_await telling;
     if (!told) break;
     auto noting = link->ask(exec::StepFrame::told, *told);

@@ -266,16 +266,17 @@ io::Task<Result<std::uint32_t>> Reporter::pass_on(NodeJobPtr job, wire::StepComp
 void Reporter::step_changed(const NodeJobPtr& job, const StepLink::Ptr& link) {
   clients_.look(job, link);
   if (link->state().kill_wanted && !std::exchange(link->kill_asked, true)) {
-    io::spawn(kill_step(*this, wire_step(link->state().key), link->state().kills_gently));
+    io::spawn(kill_step(*this, link->state()));
   }
 }
 
 /// A task gave up the whole parallel program (PMI_Abort): its fellows on other nodes end as well.
-io::Task<void> Reporter::kill_step(Reporter& self, wire::StepId step, bool gently) {
+io::Task<void> Reporter::kill_step(Reporter& self, exec::StepState state) {
   wire::JobStepKill order;
-  order.step_id = step;
-  order.sjob_id = std::to_string(step.job_id.v);
-  order.signal = gently ? std::uint16_t{exec::kSignalTermKill} : std::uint16_t{SIGKILL};
+  order.step_id = wire_step(state.key);
+  order.sjob_id = std::to_string(state.key.job_id);
+  if (state.kill_is_success) order.flags = kill_flag::no_sig_fail;
+  order.signal = state.kills_gently ? std::uint16_t{exec::kSignalTermKill} : std::uint16_t{SIGKILL};
   auto asking = self.node_.ask_until_answered(Outgoing::of(wire::MsgType::REQUEST_CANCEL_JOB_STEP, std::move(order)));
   (void)co_await asking;
 }

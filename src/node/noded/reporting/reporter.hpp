@@ -82,7 +82,7 @@ class Reporter {
   /// A job that may not start over is ended; `why` is told to its client before.
   io::Task<Errc> start_over(std::uint32_t job_id, std::uint32_t flags, std::string why = {});
   io::Task<void> kill_job(std::uint32_t job_id, std::string why = {});
-  static io::Task<void> kill_step(Reporter& self, wire::StepId step, bool gently);
+  static io::Task<void> kill_step(Reporter& self, exec::StepState state);
   static io::Task<void> wait_for_clients(NodeJobPtr job, io::Event told);
   static io::Task<void> tell_clients(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                      io::Event told);

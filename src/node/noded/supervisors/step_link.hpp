@@ -71,6 +71,7 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
 
   bool telling = false;                 ///< ClientReporter's: it is at work on this step
   bool kill_asked = false;              ///< Reporter's: the controller was asked to end the step
+  bool signals_succeed = false;         ///< KILL_NO_SIG_FAIL: clients are told 0 for a task that a signal ended
   int answers_owed = 0;                 ///< the deputy's: the supervisor is not released before it has them
 
  protected:
