@@ -12,6 +12,7 @@
 #include "conf/other_conf.hpp"
 #include "conf/plugin_files.hpp"
 #include "conf/profile_conf.hpp"
+#include "conf/resources_conf.hpp"
 #include "conf/slurm_conf.hpp"
 #include "conf/topology.hpp"
 #include "dbd/slurmdbd/slurm_archive.hpp"
@@ -149,6 +150,8 @@ void configuration(std::string_view bytes) {
       std::ignore = conf::read_topologies(*config, nullptr, &text, said);
   } else if (name == "#topology.yaml") {
     std::ignore = conf::read_topologies(tree, &text, nullptr, said);
+  } else if (name == "#resources.yaml") {
+    std::ignore = conf::parse_resources_conf(text, tree, {said, "file"});
   } else if (name == "#node") {
     std::ignore = conf::parse_node_line(bytes.substr(bytes.find('\n') + 1), tree);
   } else {

@@ -22,6 +22,9 @@ from harness.slurm_site import RELEASE
 
 LIBRARIES = {"nvml": "libnvidia-ml.so.1", "h200": "libnvidia-ml.so.1", "rsmi": "librocm_smi64.so",
              "oneapi": "libze_loader.so.1", "ipmi": "ipmi.so"}
+# A shell script; $0 is an empty directory.
+COVER_DEV = ('mount -t tmpfs -o mode=755 none "$0"; cd /dev; cp -a null zero full random urandom tty ptmx fd std* "$0"; '
+             'for each in pts shm; do mount --mkdir --rbind $each "$0/$each"; done; mount --move "$0" /dev')
 FILES = [*(f"nvidia{n}" for n in (0, 1, 240, 241, 242, 243)), "dri/renderD128", "dri/renderD129",
          *(f"nvidia-caps/nvidia-cap{n}" for n in range(32))]
 PCI_DEVICES = {"0000:1a:00.0/local_cpulist": "0-3\n", "0000:1a:00.0/drm/card0/dev": "",
@@ -34,10 +37,7 @@ def private_dev() -> None:
     """Covers /dev with one that has the basic devices and those of the mock GPUs, which are all /dev/null."""
     private_mounts()
     with tempfile.TemporaryDirectory() as new:
-        subprocess.run(["sh", "-ec", 'mount -t tmpfs -o mode=755 none "$0"; cd /dev; '
-                        'cp -a null zero full random urandom tty ptmx fd std* "$0"; '
-                        'for each in pts shm; do mount --mkdir --rbind $each "$0/$each"; done; '
-                        'mount --move "$0" /dev', new], check=True)
+        subprocess.run(["sh", "-ec", COVER_DEV, new], check=True)
     for name in FILES:
         os.makedirs(os.path.dirname("/dev/" + name), exist_ok=True)
         os.mknod("/dev/" + name, 0o20666, os.makedev(1, 3))

@@ -2,7 +2,7 @@
 """Scenarios for the entries of Slurm's changelog, compared with their recorded output on Slurm 26.05.
 
 FLURM_SCENARIOS  a regular expression that selects scenarios by AREA/FILE:NAME
-FLURM_DAEMONS    flurm (default); slurm, to check the recordings
+FLURM_DAEMONS    flurm (default); slurm, to check the recordings; slurmctld or slurmd, for that one of Slurm's
 FLURM_RECORD     1: write the recordings (with FLURM_DAEMONS=slurm), and print them
 FLURM_CLUSTERS   how many files run at once (default 3)
 """

@@ -11,6 +11,7 @@ import socket
 import subprocess
 
 from harness import PROGRAMS
+from harness.devices import COVER_DEV
 from harness.scenarios.files import ScenarioFile
 from harness.side_by_side import SideBySide
 from harness.slurm_site import overridden
@@ -70,6 +71,9 @@ class ScenarioSite(SideBySide):
             pathlib.Path(self.dir, name).write_text(text)
             self.run("mount", "--bind", f"{self.dir}/{name}", "/etc/" + name)
         self.run("mount", "-t", "tmpfs", "-o", "mode=755", "none", "/run")
+        self.run("install", "-d", "-o", "slurm", "/run/slurmdbd")  # for the socket of auth/slurm
+        if "private-dev" in self.options:
+            self.run("sh", "-ec", 'mkdir "$0"; ' + COVER_DEV, "/run/dev")
 
     def configure(self):
         files = self.source.files()
