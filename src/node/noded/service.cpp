@@ -358,9 +358,7 @@ NodeOptions node_options(const ServiceOptions& options) {
 }  // namespace
 
 Result<std::string> print_hardware(const std::string& parameters) {
-  FLURM_TRY(const Hardware hardware, parameters.empty()
-                                         ? detect_hardware()
-                                         : detect_own_hardware(conf::OptionList<conf::NodeOptions>(parameters)));
+  FLURM_TRY(const Hardware hardware, detect_own_hardware(conf::OptionList<conf::NodeOptions>(parameters)));
   std::string text = describe(short_host_name(), hardware, uptime_s());
   std::vector<conf::Diagnostic> ignored;
   const DetectedGpus detected = detect_gpus("full", exec::DeviceRequest().timeout_s, {ignored, ""});

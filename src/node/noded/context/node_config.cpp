@@ -115,10 +115,24 @@ Result<void> read_job_container_conf(const std::string& conf_file, const conf::C
     return {};
   const std::string file = beside(conf_file, linux ? "namespace.yaml" : "job_container.conf");
   FLURM_TRY(const std::string text, read_conf_file(file));
-  FLURM_TRY(settings.job_container,
-            linux ? conf::parse_namespace_conf(text, node.name, file, problems)
-                  : conf::parse_job_container_conf(text, node.name, file, read_conf_file, problems));
-  settings.job_container.base_path = conf::expand_node_path(settings.job_container.base_path, node);
+  const auto conf_of = [&](const conf::NodeDef& each, std::vector<conf::Diagnostic>& out) {
+    auto parsed = linux ? conf::parse_namespace_conf(text, each.name, file, out)
+                        : conf::parse_job_container_conf(text, each.name, file, read_conf_file, out);
+    if (parsed) parsed->base_path = conf::expand_node_path(parsed->base_path, each);
+    return parsed;
+  };
+  FLURM_TRY(settings.job_container, conf_of(node, problems));
+  // Two nodes of one host would share a job's directories, and the first to finish would remove them.
+  const auto has_same_base = [&](const conf::NodeDef& other) {
+    if (other.hostname != node.hostname || other.name == node.name) return false;
+    std::vector<conf::Diagnostic> ignored;
+    const auto theirs = conf_of(other, ignored);
+    return theirs && theirs->base_path == settings.job_container.base_path;
+  };
+  if (!settings.job_container.base_path.empty() && std::ranges::any_of(config.nodes, has_same_base)) {
+    settings.job_container.base_path += "/" + node.name;
+    settings.job_container.auto_base_path = true;
+  }
   for (conf::PrivateMount& mount : settings.job_container.mounts)
     mount.base_path = conf::expand_node_path(mount.base_path, node);
   return {};

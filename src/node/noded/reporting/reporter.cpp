@@ -88,7 +88,11 @@ void Reporter::step_over(NodeJobPtr job, StepLink::Ptr link) {
   job->changed.notify();
   std::string left;  // by a supervisor that died
   if (!link->state().end) left = step_directory(node_.setup.settings.spool_directory, job->id(), link->state().key.step_id);
-  io::spawn(report(*this, std::move(job), link, link->state(), std::move(left)));
+  exec::StepState state = link->state();
+  if (link->signals_succeed && state.end && state.end->wait_status != exec::kSignalOutOfMemory &&
+      WIFSIGNALED(static_cast<int>(state.end->wait_status)))
+    state.end->wait_status = 0;
+  io::spawn(report(*this, std::move(job), link, std::move(state), std::move(left)));
 }
 
 void Reporter::step_found_dead(NodeJobPtr job, exec::StepState state, std::string directory) {
