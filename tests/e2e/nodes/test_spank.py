@@ -156,7 +156,8 @@ class Spank(ClusterTest):
                 done = self.c.try_run("srun", "-w", "n1", "echo", "ran", user=USER)
                 self.assertEqual(done.stdout, "")
                 self.assertIn(complaint, done.stderr)
-                self.assertEqual(done.returncode, 1 if call.startswith("task_init") else 0)
+                is_slurmd = cluster.REAL or cluster.REAL_NODES
+                self.assertEqual(done.returncode, int(call.startswith("task_init" if is_slurmd else ("task_", "user_"))))
         self.c.configure("fail=task_init", kind="optional")
         self.assertEqual(self.c.run("srun", "echo", "ran", user=USER), "ran\n")
 
