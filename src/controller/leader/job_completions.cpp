@@ -251,6 +251,7 @@ std::vector<std::string> completion_environment(const state::ClusterState& state
   add("DB_FLAGS", scheduler_name(job.started_by));
   add("DEPENDENCY", r.dependency);
   add("DERIVED_EC", code_and_signal(job.derived_exit_code));
+  add("ELIGIBLE", job.eligible_time.v);
   add("END", job.end_time.v);
   add("EXITCODE", code_and_signal(job.exit_code));
   add("GID", r.group_id);
@@ -272,6 +273,7 @@ std::vector<std::string> completion_environment(const state::ClusterState& state
   add("UID", r.user_id);
   add("USERNAME", r.user_name);
   add("WORK_DIR", r.work_dir);
+  if (job.sluid) add("SLUID", sluid_text(job.sluid));
   if (!r.std_in.empty()) add("STDIN", r.std_in);
   if (!r.std_out.empty()) add("STDOUT", r.std_out);
   if (!r.std_err.empty()) add("STDERR", r.std_err);

@@ -152,6 +152,10 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
     if (let_in) allowed.push_back(partition);
     Result<void> here = let_in ? planner_.within_limits(view_, request, *partition, qos_flags_)
                                : Result<void>(fail(code, "partition {}", partition->name));
+    if (here && enforce != enforce_part_limits::none && request.num_tasks < partition->min_nodes &&
+        !(qos_flags_ & acct::qos_flag::part_min_node))
+      here = fail(Errc::bad_task_count, "partition {} needs a task for each of {} nodes", partition->name,
+                  partition->min_nodes);
     fits_one = fits_one || here;
     if (!here) refusal = std::move(here);
     const bool skips_partition = code == Errc::job_missing_required_partition_group &&

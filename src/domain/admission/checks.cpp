@@ -188,6 +188,8 @@ class Checker {
   }
 
   Result<void> check_dependencies() {
+    if (request_.dependency.str().contains(',') && request_.dependency.str().contains('?'))
+      return fail(Errc::dependency, "a dependency can have ',' or '?', but not both");
     FLURM_TRY(job_.dependencies, model::parse_dependencies(request_.dependency));
     if (!context_.config.sched_params.permit_job_expansion &&
         std::ranges::count(job_.dependencies, model::Dependency::Type::expand, &model::Dependency::type) != 0)

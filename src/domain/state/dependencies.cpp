@@ -7,6 +7,7 @@
 #include "model/job_size.hpp"
 #include "state/edit.hpp"
 #include "state/federation.hpp"
+#include "state/job_features.hpp"
 #include "state/job_history_rules.hpp"
 #include "state/mail.hpp"
 
@@ -25,6 +26,8 @@ const Job* ahead_of_singleton(const ClusterState& state, const Job& self) {
         (other.state.pending() && !other.runs_elsewhere() && other.id > self.id))
       return false;
     if (self.array && other.array && self.array->array_job == other.array->array_job) return false;
+    if (state.format >= kHasHetSingletons && self.het && other.het && self.het->leader() == other.het->leader())
+      return false;
     return other.request->user_id == self.request->user_id && other.request->name == self.request->name;
   };
   const auto known = state.dependency_watch.namesake(self, [&](JobId other) { return is_ahead(*state.job(other)); });

@@ -10,5 +10,9 @@ inline constexpr std::uint16_t kHasQosLists = 19;
 inline constexpr std::uint16_t kReducesMemory = 19;
 /// --network=unique-channel-per-segment.
 inline constexpr std::uint16_t kHasSegmentChannels = 19;
+/// The components of a heterogeneous job with --dependency=singleton do not wait for each other.
+inline constexpr std::uint16_t kHasHetSingletons = 19;
+/// MaxBatchRequeue counts the requeues that a node requests after a failed prolog.
+inline constexpr std::uint16_t kCountsFailedPrologs = 19;
 
 }  // namespace flurm::state

@@ -196,6 +196,9 @@ void set_reason(wire::JobInfo& info, const Job& job) {
   constexpr std::uint32_t kRaisedSignal = 33;  // FAIL_SIGNAL
   info.state_reason = static_cast<std::uint32_t>(job.reason);
   if (job.reason == model::JobReason::imex_channels) info.state_desc = "NvidiaImexChannels";  // for clients before 25.11
+  if (job.reason == model::JobReason::bad_constraints && job.state.pending() && job.request->extra_selects_nodes &&
+      !job.request->extra.empty())
+    info.state_desc = "Constraints";  // a node's Extra can change at any time
   const int number = static_cast<int>(job.exit_code & 0x7f);
   if (job.reason != model::JobReason::launch_failed || number == 0 ||
       !model::follows(*job.request, model::ClientRule::shows_raised_signal))
@@ -410,7 +413,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.derived_ec = job.derived_exit_code;
   info.requeue = job.requeue_allowed;
   if (job.allocation && !job.state.finished()) info.resv_ports = job.allocation->resv_ports;
-  if (job.allocation) info.licenses_allocated = job.licenses();
+  if (job.allocation) info.licenses_allocated = model::license_text(model::licenses_of(job.licenses()));
   if (job.state.running() || job.state.suspended()) info.bitflags |= model::job_bit::was_running;
   if (job.cron) {
     info.cronspec = job.cron->spec;

@@ -88,8 +88,10 @@ Answer target_answer(Controller& c, const Call& call, const std::string& named, 
   std::vector<std::pair<Errc, Bitmap>> sorted(tasks.begin(), tasks.end());
   std::ranges::sort(sorted, {}, [](const auto& each) { return each.second.first(); });
   wire::JobArrayResponse response;
-  for (const auto& [code, set] : sorted)
-    response.tasks.push_back({static_cast<std::uint32_t>(code), array + "_" + set.list(), ""});
+  for (const auto& [code, set] : sorted) {
+    const std::string list = call.version >= wire::v26_05 ? "[" + set.list() + "]" : set.list();
+    response.tasks.push_back({static_cast<std::uint32_t>(code), fmt::format("{}_{}", array, list), ""});
+  }
   return answer(call, wire::MsgType::RESPONSE_JOB_ARRAY_ERRORS, response);
 }
 

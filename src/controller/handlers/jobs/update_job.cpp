@@ -47,6 +47,7 @@ Errc refuses_waiting(const Controller& c, const Call& call, const state::Cluster
   if (desc.partition && desc.partition->empty()) return Errc::invalid_partition_name;
   if (desc.exc_nodes && !knows_hosts(state, *desc.exc_nodes)) return Errc::invalid_node_name;
   if (desc.num_tasks == 0) return Errc::bad_task_count;
+  if (desc.cpus_per_task == 0) return Errc::invalid_cpu_count;
   if (desc.deadline && desc.deadline < io::now()) return Errc::invalid_time_value;
   if (desc.ntasks_per_node != kNoVal16 && !c.is_operator(call.uid)) return Errc::access_denied;
   return Errc::success;
@@ -210,6 +211,10 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   const bool waits = std::ranges::any_of(records, [](const model::Job* job) { return job->state.pending(); });
   Errc refused = check_lengths(*desc) ? unavailable(c, *desc) : Errc::pathname_too_long;
   if (refused == Errc::success && waits) refused = refuses_waiting(c, call, *snapshot, *desc);
+  const auto lacks_tasks = [&](const model::Job* job) {
+    return job->state.pending() && desc->min_nodes == kNoVal32 && desc->num_tasks < job->request->min_nodes;
+  };
+  if (refused == Errc::success && std::ranges::any_of(records, lacks_tasks)) refused = Errc::bad_task_count;
   if (refused == Errc::success && !waits && !records.empty()) refused = refuses_started(*desc, *records.front());
   const bool beyond_rights = (senders_site_factor != kNoVal32 && !c.is_operator(call.uid)) ||
                              (desc->reboot != kNoVal16 && !c.is_administrator(call.uid));

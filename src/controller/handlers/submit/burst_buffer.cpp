@@ -27,6 +27,22 @@ Result<void> may_have_buffer(const conf::BurstBufferConf& conf, std::uint32_t ui
 }
 
 /// Any user can cause such a call, so there are few at a time, and none outlasts its client's patience.
+/// The script with the directives of other components commented out. `#SBATCH hetjob` begins the next component.
+std::string script_of_component(std::string_view script, std::uint32_t offset, std::string_view directive) {
+  std::string out;
+  for (std::uint32_t section = 0; script.starts_with('#') || script.starts_with('\n');) {
+    const std::string_view line = script.substr(0, std::min(script.find('\n'), script.size() - 1) + 1);
+    script.remove_prefix(line.size());
+    if (line.starts_with("#SBATCH")) {
+      const std::string_view word = line.substr(std::min(line.find_first_not_of(" \t", 7), line.size()));
+      section += word.starts_with("hetjob") || word.starts_with("packjob") ? 1 : 0;
+    }
+    if (section != offset && line.substr(1).starts_with(directive)) out += "#EXCLUDED ";
+    out += line;
+  }
+  return out.append(script);
+}
+
 io::Task<Result<std::string>> call_for_client(Controller& c, jobsubmit::BufferCall call, std::string job_script) {
   constexpr std::size_t kCallsMax = 64, kCallsOfUserMax = 8;
   const std::string function = call.function;
@@ -48,15 +64,16 @@ io::Task<Result<std::string>> call_for_client(Controller& c, jobsubmit::BufferCa
 }  // namespace
 
 Result<std::optional<model::BurstBuffer>> buffer_of(Controller& c, wire::JobDesc& desc, const std::string& user_name,
-                                                    bool own_script) {
+                                                    std::uint32_t het_offset) {
   constexpr Errc kInvalid = Errc::invalid_burst_buffer_request;
   if (!conf::has_burst_buffers(*c.config)) return std::nullopt;
   const conf::BurstBufferConf& conf = c.config->burst_buffer;
   const std::string option = desc.burst_buffer.value_or("");
   std::string directives = buffer_directives(option, conf.directive);
   if (!option.empty() && directives.empty()) return fail(kInvalid, "--bb must begin with #{}", conf.directive);
-  if (desc.script && own_script) {
+  if (desc.script) {
     std::string& script = *desc.script;
+    if (het_offset != kNoVal32) script = script_of_component(script, het_offset, conf.directive);
     if (!directives.empty()) script.insert(std::min(script.find('\n'), script.size()), "\n" + directives);
     directives = buffer_directives(script, conf.directive);
   }

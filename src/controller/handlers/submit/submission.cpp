@@ -42,6 +42,8 @@ bool explained(const Error& error) {
 /// as much as the user, for the job's processes get it. Since 23.02 clients leave both to the credential unless they
 /// were given --uid or --gid. Source: slurm 22.05, 24.11 src/slurmctld/proc_req.c _valid_id().
 Result<void> settle_identity(const Controller& c, const Sender& from, wire::JobDesc& desc) {
+  if (from.uid == as_authenticated || from.gid == as_authenticated)
+    return fail(Errc::user_id_missing, "Slurm's protocol reserves the user and group ID {}", as_authenticated);
   if (desc.user_id == as_authenticated || desc.user_id == kNoVal32) desc.user_id = from.uid;
   if (desc.group_id == as_authenticated || desc.group_id == kNoVal32) desc.group_id = from.gid;
   if (c.is_slurm_user(from.uid)) return {};
@@ -90,7 +92,6 @@ Result<void> check_lookups(const Controller& c, const Sender& from, const Owner&
 
 io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
                                    std::uint32_t het_offset) {
-  const bool own_script = het_offset == kNoVal32 || het_offset == 0;
   if (auto settled = settle_identity(c, from, desc); !settled) co_return Checked{fail(settled.error()), {}};
   // The controller calls back the address that asked; a user does not choose names for it to look up.
   if (!c.is_slurm_user(from.uid)) desc.resp_host.reset();
@@ -116,7 +117,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   }
   if (auto known = check_lookups(c, from, owner, desc); !known) co_return Checked{fail(known.error()), {}};
   if (auto given = check_work_dir(from, desc); !given) co_return Checked{fail(given.error()), std::move(words)};
-  auto buffer = buffer_of(c, desc, owner.name, own_script);
+  auto buffer = buffer_of(c, desc, owner.name, het_offset);
   if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
   auto snapshot = c.replica.snapshot();
   const Submitter submitter{.owner = owner, .is_slurm_user = c.is_slurm_user(from.uid), .version = from.version};

@@ -55,6 +55,23 @@ Result<void> check_batch_features(const model::JobRequest& r) {
   return {};
 }
 
+/// Where a job takes from every layer of its nodes, some node must have no layer that is too small.
+Result<void> check_layers(std::string_view licenses, const Cluster& cluster, model::ResourceHierarchies all) {
+  if (all.empty()) return {};
+  for (const auto& [name, count] : model::licenses_of(licenses)) {
+    const model::ResourceHierarchy* hierarchy = model::find_hierarchy(all, name);
+    if (!hierarchy || hierarchy->mode == model::ResourceHierarchy::Mode::one_layer ||
+        count <= hierarchy->layers.front().count)
+      continue;
+    Bitmap served(cluster.size()), too_small(cluster.size());
+    for (const auto& layer : hierarchy->layers)
+      if (const auto nodes = cluster.nodes_of(layer.nodes)) (layer.count < count ? too_small : served) |= *nodes;
+    if (served.subset_of(too_small))
+      return fail(Errc::invalid_licenses, "cannot allocate {} of {}: each node has a layer with fewer", count, name);
+  }
+  return {};
+}
+
 /// Slurm's words for what a node lacks.
 std::string_view words(Lack lack) {
   switch (lack) {
@@ -80,6 +97,7 @@ Result<void> knows_names(const model::JobRequest& request, const Cluster& cluste
   FLURM_TRY_VOID(check_batch_features(request));
   if (request.licenses.empty()) return {};
   FLURM_TRY(const std::string ordinary, model::ordinary_licenses(request.licenses, settings.resources));
+  FLURM_TRY_VOID(check_layers(request.licenses, cluster, settings.resources));
   return model::check_license_request(ordinary, cluster.licenses(), cluster.allows_zero_licenses());
 }
 

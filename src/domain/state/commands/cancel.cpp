@@ -6,6 +6,7 @@
 #include "state/federation.hpp"
 #include "state/format.hpp"
 #include "state/het_components.hpp"
+#include "state/job_features.hpp"
 #include "state/mail.hpp"
 #include "state/requeue_ended.hpp"
 #include "state/steps.hpp"
@@ -101,6 +102,17 @@ Errc hold_requeued(ClusterState& state, JobId id, const RequeueJobs& command) {
   return Errc::success;
 }
 
+void count_failed_launch(ClusterState& state, JobId id) {
+  edit_job(state, id, [&](Job& changed) {
+    if (++changed.launch_failures < state.settings.max_batch_requeue) return;
+    changed.launch_failures = 0;
+    changed.priority = 0;
+    changed.reason = JobReason::max_requeue;
+    changed.state_desc = "launch failure limit exceeded requeued held";
+    changed.eligible_time = {};
+  });
+}
+
 Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
   const Job& job = *state.job(id);
   if (!job.requeue_allowed && !command.forced) return Errc::disabled;
@@ -113,7 +125,9 @@ Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
   } else {
     requeue_ended(state, id, command.keeps_end);
   }
-  return command.hold || command.special_exit ? hold_requeued(state, id, command) : Errc::success;
+  if (command.hold || command.special_exit) return hold_requeued(state, id, command);
+  if (command.launch_failed && state.format >= kCountsFailedPrologs) count_failed_launch(state, id);
+  return Errc::success;
 }
 
 Errc requeue(ClusterState& state, JobId id, const RequeueJobs& command) {

@@ -366,7 +366,7 @@ io::Task<void> Reporter::launch_failed(NodeJobPtr job, Errc rc) {
     std::string why;  // of a job whose client waits for it: source: slurm 24.05 slurmd/req.c _launch_job_fail()
     if (rc == Errc::node_prolog_failed) why = "Prolog failure on node " + node_.setup.facts.node_name;
     auto starting_over = start_over(
-        job->id(), hold ? model::job_flag::requeue_hold | model::job_flag::launch_failed : kJobPending, std::move(why));
+        job->id(), model::job_flag::launch_failed | (hold ? model::job_flag::requeue_hold : kJobPending), std::move(why));
     co_await starting_over;
   }
   --job->reports;
