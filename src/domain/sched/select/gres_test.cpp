@@ -142,7 +142,7 @@ TEST_F(Gres, parts_of_a_gpu_lie_on_one_that_nobody_has_whole) {
 
 TEST_F(Gres, some_is_never_used_up) {
   w.change_node("n1", [](model::Node& node) { node.config.gres = "net:no_consume:1"; });
-  for (const char* core : {"4", "5", "6"})
+  for (const char* core : {"0", "1", "2"})
     EXPECT_EQ(place(with(job().tasks(1).on("n1"), "gres:net:1")), fmt::format("n1 {} net(CNT:0)", core));
   EXPECT_EQ(can_ever_run(w.view, with(job().tasks(1).on("n1"), "gres:net:2").request, *w.view.partitions.front())
                 .error()
