@@ -117,7 +117,8 @@ class YamlReader {
   bool topology(const Yaml& value, Described& d) {
     return text(value, "topology", d.name) &&
            member(value, "cluster_default", [&](const Yaml& yes) { return flag(yes, d.cluster_default); }) &&
-           kind(value, "block", Topology::Kind::block, "fields tree and flat", d, [&](const Yaml& v) { return blocks(v, d); }) &&
+           kind(value, "block", Topology::Kind::block, "fields tree and flat", d,
+                [&](const Yaml& v) { return blocks(v, d); }) &&
            member(value, "flat", [&](const Yaml& v) { return flat(v, d); }) &&
            kind(value, "ring", Topology::Kind::ring, "fields block, tree and flat", d,
                 [&](const Yaml& v) {
