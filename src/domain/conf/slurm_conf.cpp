@@ -309,6 +309,9 @@ class SlurmConfReader {
     if (c.controllers.empty()) whole_.error("SlurmctldHost", "is missing");
     if (c.nodes.empty() && c.max_node_cnt == 0)
       whole_.warning("NodeName", "is missing, so no job can run until dynamic nodes are added");
+    constexpr std::size_t kSlurmNodesMax = 65536;
+    if (c.nodes.size() > kSlurmNodesMax)
+      whole_.warning("NodeName", fmt::format("defines more than the {} nodes that Slurm supports", kSlurmNodesMax));
     if (c.first_job_id > c.max_job_id) error("FirstJobId", fmt::format("must not exceed MaxJobId={}", c.max_job_id));
     if (c.slurmctld_port == c.slurmd_port)
       warning("SlurmdPort", "is the same as SlurmctldPort, so a controller host cannot also be a compute node");
