@@ -64,7 +64,7 @@ class Cgroups(unittest.TestCase):
                           **options)
 
     def test_run_in_job(self):
-        script = "echo $(nproc) $(head -c1 /dev/zero | wc -c) >>seen; sleep 1000 & echo $! >>pids"
+        script = "echo $(nproc) $(head -c1 /dev/zero | wc -c) >>seen; sleep 1000 >/dev/null 2>&1 & echo $! >>pids"
         c = self.site("PrologFlags=RunInJob", "Prolog={etc}/script", "Epilog={etc}/script", gpus=2,
                       scripts={"script": script})
         with c:

@@ -119,7 +119,9 @@ class UserPaths(unittest.TestCase):
             c.wait_end(c.submit("-o/dev/null", f"--export=ALL,TMPDIR={path}", user="bob"), 120)
         elif option == "profile":
             c.write(c.home("bob") / ".profile", f". {path}", "bob")
-            c.wait_end(c.submit("-o/dev/null", "--export=NONE", user="bob"), 120)
+            job = c.submit("-o/dev/null", "--export=NONE", user="bob")  # it is held if the profile fails
+            wait_for(lambda: c.state(job) not in ("PENDING", "RUNNING") or c.job(job)["Restarts"] != "0", 120, option)
+            c.try_run("scancel", job)
         else:
             # The step daemon has lines of its own for the standard error, and the web UI reads the output.
             job = c.submit("-o/dev/null", BATCH[option], path, script="scontrol notify $SLURM_JOB_ID text", user="bob")
