@@ -22,6 +22,7 @@ namespace flurm::noded {
 namespace {
 
 constexpr std::uint64_t kKilledWaitMs = 5000;  // a process that SIGKILL does not end is stuck in the kernel
+constexpr std::uint64_t kOutputWaitMs = 60'000;  // without a timeout: the script may have started a daemon
 constexpr std::uint64_t kOutputPauseMaxMs = 250;
 constexpr std::size_t kLoggedOutputMax = 4096;
 
@@ -74,7 +75,7 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
   FLURM_TRACE("script.started", {"program", call.program}, {"pid", started->pid}, {"kind", call.kind});
   const std::shared_ptr<void> record = call.on_start ? call.on_start(started->pid) : nullptr;
   const bool follows_output = call.waits_for_output && exec::follow_holders(started->output);
-  const auto deadline = call.timeout_ms == 0 ? io::Deadline::never() : io::Deadline::in_ms(call.timeout_ms);
+  const auto deadline = io::Deadline::in_ms(call.timeout_ms == 0 ? kOutputWaitMs : call.timeout_ms);
   io::OneShot<int> exit(loop);
   children.watch(started->pid, [exit](int status, const rusage&) { exit.set(status); });
   auto first = exited(exit, call.timeout_ms, &result.wait_status);
