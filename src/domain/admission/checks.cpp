@@ -17,6 +17,7 @@
 #include "model/tres.hpp"
 #include "model/tres_words.hpp"
 #include "sched/types/extra_constraints.hpp"
+#include "sched/types/features.hpp"
 #include "state/licenses.hpp"
 #include "state/reservations.hpp"
 #include "translate/mail_recipients.hpp"
@@ -125,7 +126,19 @@ class Checker {
     return {};
   }
 
+  /// With ignore_constraint_validation, a job may wait for features that no node has yet.
+  model::JobRequest trial_request() const {
+    model::JobRequest trial = request_;
+    if (context_.config.sched_params.ignore_constraint_validation)
+      trial.features = trial.batch_features = std::string();
+    return trial;
+  }
+
   Result<void> check_names() {
+    if (!job_.has_started && context_.config.sched_params.ignore_constraint_validation && !request_.features.empty()) {
+      FLURM_TRY_VOID(sched::Constraint::parse(request_.features));
+      return admission().knows_names(trial_request());
+    }
     if (!job_.has_started) return admission().knows_names(request_);
     model::JobRequest licenses;
     licenses.licenses = request_.licenses;
@@ -178,7 +191,7 @@ class Checker {
 
   Result<void> check_placement() {
     if (is_update_) return check_cpus_and_memory();
-    model::JobRequest trial = request_;
+    model::JobRequest trial = trial_request();
     trial.time_limit = job_.time_limit;
     Result<void> possible = admission().could_start(trial, job_.partitions, job_.is_test, context_.now);
     request_.trial_nodes = trial.trial_nodes;

@@ -127,6 +127,8 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   if (desc.script && desc.script->size() > script_bytes_max)
     return fail(Errc::pathname_too_long, "the script has {} bytes, but max_script_size is {}", desc.script->size(),
                 script_bytes_max);
+  FLURM_TRY_VOID(
+      model::check_length("command line", desc.submit_line.value_or(""), config.sched_params.max_submit_line_size));
   if (batch && desc.script && desc.environment.empty()) return fail(Errc::environment_missing);
   if (desc.bitflags & model::job_bit::expedited_requeue && !config.slurmctld_params.enable_expedited_requeue)
     return fail(Errc::not_supported, "--requeue=expedite needs SlurmctldParameters=enable_expedited_requeue");

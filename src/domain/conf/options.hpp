@@ -26,15 +26,16 @@ namespace flurm::conf {
 struct SchedulerOptions : model::BackfillOptions {
   bool assoc_limit_stop = false, disable_job_shrink = false, enable_user_top = false;
   bool ignore_prefer_validation = false, nohold_on_prolog_fail = false, permit_job_expansion = false;
-  bool allow_zero_lic = false, whole_hetjob = false;
+  bool allow_zero_lic = false, whole_hetjob = false, ignore_constraint_validation = false;
   bool requeue_on_resume_failure = false;
   bool pack_serial_at_end = false, reduce_completing_frag = false, spec_cores_first = false;
   bool time_min_as_soft_limit = false;
   std::string delay_boot;  ///< a time, as parse_time_s() reads it
   std::uint32_t max_array_tasks = kNoVal32;
-  std::uint32_t max_script_size = 4u << 20;    ///< bytes
-  std::uint32_t max_switch_wait = 300;         ///< seconds
-  std::optional<std::uint32_t> requeue_delay;  ///< seconds; else AuthInfo=cred_expire
+  std::uint32_t max_script_size = 4u << 20;       ///< bytes
+  std::uint32_t max_submit_line_size = 1u << 20;  ///< bytes
+  std::uint32_t max_switch_wait = 300;            ///< seconds
+  std::optional<std::uint32_t> requeue_delay;     ///< seconds; else AuthInfo=cred_expire
   /// PreemptParameters as 22.05 writes them.
   bool preempt_strict_order = false, preempt_youngest_first = false;
   std::optional<std::uint32_t> preempt_reorder_count;

@@ -72,6 +72,15 @@ void load_companions(const std::string& folder, bool configless, LoadedConfig& l
   }
 }
 
+/// Slurm's controller refuses to start with such a script. One that is missing may be meant for other hosts.
+void warn_of_controller_scripts(const conf::Config& config, const conf::Report& report) {
+  for (const auto& [key, scripts] :
+       {std::pair{"PrologSlurmctld", &config.prolog_slurmctld}, {"EpilogSlurmctld", &config.epilog_slurmctld}})
+    for (const std::string_view script : conf::split_list(*scripts, "\n"))
+      if (struct stat about{}; stat(std::string(script).c_str(), &about) == 0 && (about.st_mode & 0111) == 0)
+        report.warning(key, fmt::format("{} is not executable", script));
+}
+
 /// The secret where it was not given itself; a file that holds it must be its owner's alone.
 Result<void> find_secret(const std::string& path, const std::string& text, conf::FlurmConf& conf) {
   if (conf.cookie.empty() && !conf.cookie_file.empty()) {
@@ -137,6 +146,7 @@ LoadedConfig load_config_text(std::string text, const std::string& path) {
   if (const std::string file = folder + "resources.yaml"; config)
     if (const auto resources = read_text(file))
       config->resources = conf::parse_resources_conf(*resources, *config, {loaded.diagnostics, file, 0});
+  if (config) warn_of_controller_scripts(*config, {loaded.diagnostics, path, 0});
   conf::check_companions(path, read_text, loaded.diagnostics);
   if (config) conf::check_controller_features(*config, {loaded.diagnostics, path, 0});
   if (config && !conf::has_errors(loaded.diagnostics))
