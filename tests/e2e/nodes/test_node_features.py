@@ -115,7 +115,8 @@ class NodeFeatures(unittest.TestCase):
 
     def test_rebootless_features_a_delay_and_helpers_that_fail(self):
         conf = "NodeName=n2 Feature=mig=on,mig=off Helper=HERE/mig Flags=rebootless\n"
-        with Helped(conf, "SchedulerParameters=delay_boot=60\n", nodes=2) as c:
+        # With ReturnToService=2, any further registration would end the DOWN state that is expected below.
+        with Helped(conf, "SchedulerParameters=delay_boot=60\nReturnToService=1\n", nodes=2) as c:
             wait_for(lambda: features(c, "n2") == (["fixed", "mig=off", "mig=on"], ["fixed", "mig=off"]), 60, "n2")
             self.assertEqual((["fixed"], ["fixed"]), features(c, "n1"))
             job = c.submit("-C", "mig=on")
