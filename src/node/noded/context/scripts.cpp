@@ -22,7 +22,7 @@ namespace flurm::noded {
 namespace {
 
 constexpr std::uint64_t kKilledWaitMs = 5000;  // a process that SIGKILL does not end is stuck in the kernel
-constexpr std::uint64_t kOutputWaitMs = 60'000;  // without a timeout: the script may have started a daemon
+constexpr std::uint64_t kOutputWaitMs = 20'000;  // for a script's daemon, without a timeout; srun waits about 40 s
 constexpr std::uint64_t kOutputPauseMaxMs = 250;
 constexpr std::size_t kLoggedOutputMax = 4096;
 
