@@ -26,14 +26,18 @@ struct JobMemoryFiles {
 
 }  // namespace
 
-Result<void> lower_job_memory(const CgroupPath& path, const CgroupLimits& limits) {
+Result<void> set_job_memory(const CgroupPath& path, const CgroupLimits& limits) {
   const JobMemoryFiles files(path);
-  if (files.read(files.limit) <= limits.memory_bytes) return {};
+  const auto write_swap = [&] {
+    if (limits.swap_bytes == kNoVal64) return Result<void>();
+    return write_swap_limit(files.directory, files.swap, limits.swap_bytes + (files.is_v1 ? limits.memory_bytes : 0));
+  };
+  // In version 1, the limit must never exceed that of memory and swap together.
+  if (files.read(files.limit) < limits.memory_bytes) FLURM_TRY_VOID(write_swap());
   FLURM_TRY_VOID(write_cgroup(files.directory, files.limit, std::to_string(limits.memory_bytes)));
   if (files.is_v1)  // only a hint
     std::ignore = write_cgroup(files.directory, "memory.soft_limit_in_bytes", std::to_string(limits.soft_bytes));
-  if (limits.swap_bytes == kNoVal64) return {};
-  return write_swap_limit(files.directory, files.swap, limits.swap_bytes + (files.is_v1 ? limits.memory_bytes : 0));
+  return write_swap();
 }
 
 void keep_lower_job_memory(const CgroupPath& path, CgroupLimits& limits) {

@@ -5,10 +5,10 @@
 
 namespace flurm::exec {
 
-/// Does nothing where the limit is as low already. Errors: as write_cgroup(); version 1 refuses a limit below the use.
-Result<void> lower_job_memory(const CgroupPath& path, const CgroupLimits& limits);
+/// Errors: as write_cgroup(); version 1 refuses a limit below the use.
+Result<void> set_job_memory(const CgroupPath& path, const CgroupLimits& limits);
 
-/// Lowers `limits` to those that the job's running steps have, so that a new step does not undo lower_job_memory().
+/// Lowers `limits` to those that the job's running steps have, so that a new step does not undo set_job_memory().
 void keep_lower_job_memory(const CgroupPath& path, CgroupLimits& limits);
 
 }  // namespace flurm::exec

@@ -54,16 +54,28 @@ io::Task<> Effects::reduce_memory(state::Effect effect) {
     co_await closing;
     co_return;
   }
-  const wire::UpdateJobMem order{.step_id = whole_job(*job), .job_mem_per_node = result.mib};
-  const std::string body = codec::pack(order, wire::v26_05);
-  for (const model::NodeId node : nodes_of(*job)) {
-    auto asking = ask_job_node(effect, node, wire::MsgType::REQUEST_UPDATE_JOB_MEM, body);
+  const auto set_limit = [&](model::NodeId node, std::uint64_t mib) {
+    const wire::UpdateJobMem order{.step_id = whole_job(*job), .job_mem_per_node = mib};
+    return ask_job_node(effect, node, wire::MsgType::REQUEST_UPDATE_JOB_MEM, codec::pack(order, wire::v26_05));
+  };
+  std::vector<const model::NodeShare*> lowered;
+  for (const model::NodeShare& share : job->allocation->shares) {
+    if (share.memory_mib <= result.mib) continue;
+    auto asking = set_limit(share.node, result.mib);
     const Result<rpc::Response> response = co_await asking;
     if (epoch != leadership_epoch_) co_return;
-    if (code_of(response) == Errc::success) continue;
-    const auto failed = context_.replica.snapshot()->nodes.get(node);
-    result.failed_node = failed ? failed->config.name : "?";
-    break;
+    if (code_of(response) != Errc::success) {
+      const auto failed = context_.replica.snapshot()->nodes.get(share.node);
+      result.failed_node = failed ? failed->config.name : "?";
+      break;
+    }
+    lowered.push_back(&share);
+  }
+  if (result.failed_node.empty()) lowered.clear();
+  for (const model::NodeShare* share : lowered) {  // the job keeps its allocation
+    auto restoring = set_limit(share->node, share->memory_mib);
+    (void)co_await restoring;
+    if (epoch != leadership_epoch_) co_return;
   }
   log(result.failed_node.empty() ? Level::info : Level::warn, "job.memory_reduced",
       {{"job_id", effect.job.v}, {"memory_mib", result.mib}, {"failed_node", result.failed_node}});

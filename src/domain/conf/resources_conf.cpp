@@ -39,7 +39,9 @@ Result<std::uint32_t> count_of_layer(const Yaml& layer) {
   FLURM_TRY(const Yaml* written, required_member(layer, "count"));
   FLURM_TRY(const auto consumers, named_counts(layer.find("base")));
   if (written->text == "-1") return kInfinite32;
-  FLURM_TRY(std::uint64_t count, parse_number(written->text, 0, kNoVal32 - 1));
+  const auto number = parse_number(written->text, 0, kNoVal32 - 1);
+  if (!number) return fail(Errc::einval, "line {}: 'count' must be -1, or 0 to {}", written->line, kNoVal32 - 1);
+  std::uint64_t count = *number;
   for (const Hierarchy::Variable& consumer : consumers) {
     if (consumer.value > count) return fail(Errc::einval, "line {}: 'base' exceeds 'count'", written->line);
     count -= consumer.value;

@@ -98,8 +98,10 @@ class Pass::Examination {
           names_reservation != (entry.reservation != kNoReservation))
         continue;
       is_queued = true;
+      const std::size_t before = out_.obstacles.size();
       check_entry(entry);
       check_order(entry);
+      if (entry.qos_choice != 0) drop_repetitions(before);
     }
     if (is_queued || names_reservation) return;
     auto shape = make_shape(*job_.request, partition, cluster_, view_.settings);
@@ -107,6 +109,18 @@ class Pass::Examination {
                  .partition = static_cast<std::uint32_t>(partition),
                  .job = place_,
                  .shape = shape ? &shapes_.emplace_back(std::move(*shape)) : nullptr});
+  }
+
+  /// Of the obstacles from `first` on, which are those of a further QOS of the job.
+  void drop_repetitions(std::size_t first) {
+    std::vector<Obstacle>& all = out_.obstacles;
+    const std::span earlier(all.data(), first);
+    const auto is_known = [&](const Obstacle& each) {
+      return std::ranges::any_of(earlier, [&](const Obstacle& other) {
+        return std::tie(other.text, other.detail, other.partition) == std::tie(each.text, each.detail, each.partition);
+      });
+    };
+    all.erase(std::remove_if(all.begin() + static_cast<std::ptrdiff_t>(first), all.end(), is_known), all.end());
   }
 
   /// Each limit that is found is lifted in a copy of the partition, so that the next one shows.
@@ -160,13 +174,36 @@ class Pass::Examination {
     }
   }
 
+  /// Sentences about the layers of hierarchical resources that cannot serve the job on all of its nodes there.
+  std::string short_layers(const QueueEntry& entry) {
+    constexpr int kLayersMax = 8;
+    std::string text;
+    int named = 0;
+    for (const auto& [name, count] : entry.shape->hierarchical) {
+      const model::ResourceHierarchy& hierarchy = *model::find_hierarchy(view_.settings.resources, name);
+      const std::vector<Bitmap>& nodes = pass_.nodes_of_layers(hierarchy);
+      const bool is_per_node = hierarchy.mode == model::ResourceHierarchy::Mode::per_node;
+      Bitmap outside = entry.shape->required.any() ? entry.shape->required : Bitmap(cluster_.size());
+      for (std::size_t i = 0; i < nodes.size(); ++i) {
+        outside.and_not(nodes[i]);
+        const std::string layer = hierarchy.license_of(hierarchy.layers[i]);
+        const std::uint64_t free = pass_.free_in_layer(entry, pass_.licenses_, layer);
+        const std::uint64_t most = std::min<std::uint64_t>(entry.shape->demand.min_nodes, nodes[i].count());
+        if (free < count * (is_per_node ? most : 1) && ++named <= kLayersMax)
+          text += fmt::format(" {}: {} of {} free and not reserved.", layer, free, hierarchy.layers[i].count);
+      }
+      if (outside.any()) text += fmt::format(" No layer of {} has {}.", name, cluster_.hostlist(outside));
+    }
+    return text;
+  }
+
   void check_entry(const QueueEntry& entry) {
     Holding holding;
     const bool has_place = check_nodes(entry, holding);
     check_limits(entry, has_place ? &holding : nullptr);
     if (!entry.shape || pass_.has_licenses(entry)) return;
     name_running(add(JobReason::licenses, "Not enough licenses are free.",
-                     "The job requests " + job_.request->licenses.str() + "."),
+                     "The job requests " + job_.request->licenses.str() + "." + short_layers(entry)),
                  [&](const model::Job& other) {
                    const auto holds = [&](const auto& license) {
                      return model::license_count(other.licenses(), license.first) != 0;
@@ -274,19 +311,20 @@ class Pass::Examination {
 
   /// Without free nodes, backfill may still have met a limit with the resources that the job would get later.
   std::vector<acct::Breach> breaches(const QueueEntry& entry, const Holding* holding) {
-    std::vector<acct::Breach> found = pass_.assoc_limits_.breaches(job_, entry.partition, holding);
+    const model::Job& job = pass_.job_of(entry);
+    std::vector<acct::Breach> found = pass_.assoc_limits_.breaches(job, entry.partition, holding);
     const auto said = static_cast<std::uint32_t>(pass_.answers_[place_].reason);
     if (holding || !entry.shape || std::ranges::count(found, said, &acct::Breach::reason) != 0) return found;
     const Shape& shape = pass_.shape_of(entry);
     Holding later;
     if (pass_.placer_.place(shape, job_.request->user_id, Usage(cluster_), shape.nodes, later) == Outcome::placed)
-      for (acct::Breach& each : pass_.assoc_limits_.breaches(job_, entry.partition, &later))
+      for (acct::Breach& each : pass_.assoc_limits_.breaches(job, entry.partition, &later))
         if (each.reason == said) found.push_back(std::move(each));
     return found;
   }
 
   void check_limits(const QueueEntry& entry, const Holding* holding) {
-    const JobReason first = pass_.assoc_limits_.before(job_, entry.partition);
+    const JobReason first = pass_.assoc_limits_.before(pass_.job_of(entry), entry.partition);
     if (first == JobReason::invalid_account)
       add(first, "The user no longer has an association with the job's account.");
     if (first == JobReason::invalid_qos) add(first, "The job's association no longer has access to its QOS.");

@@ -1,7 +1,7 @@
 // sched/pass_layers.cpp — hierarchical resources in a pass: a job's shape is narrowed to the nodes whose layers have
 // enough free.
 #include <algorithm>
-#include <numeric>
+#include <set>
 
 #include "sched/pass.hpp"
 
@@ -38,6 +38,33 @@ void keep_within_room(std::vector<TightLayer> layers, const std::vector<NodeInde
   }
 }
 
+/// The nodes of "power(n[1-2])".
+std::string_view nodes_in_name(std::string_view layer) {
+  const std::size_t open = layer.find('(');
+  return layer.substr(open + 1, layer.size() - open - 2);
+}
+
+/// The reserved layers that count against `layer`: itself, and those within its nodes, because their jobs take from it
+/// too. With MODE_1 they do not, unless the reserved layer has left the configuration.
+std::set<std::string> reserved_within(const std::string& layer,
+                                      std::span<const std::shared_ptr<const model::Reservation>> reservations,
+                                      model::ResourceHierarchies all, const Cluster& cluster) {
+  const std::string_view prefix = std::string_view(layer).substr(0, layer.find('(') + 1);
+  const model::ResourceHierarchy& hierarchy = *model::find_hierarchy(all, prefix.substr(0, prefix.size() - 1));
+  const auto counts = [&](std::string_view nodes) {
+    if (hierarchy.mode == HierarchyMode::one_layer &&
+        std::ranges::count(hierarchy.layers, nodes, &model::ResourceHierarchy::Layer::nodes) != 0)
+      return false;
+    const auto inner = cluster.nodes_of(nodes), outer = cluster.nodes_of(nodes_in_name(layer));
+    return inner && outer && inner->subset_of(*outer);
+  };
+  std::set<std::string> names;
+  for (const auto& reservation : reservations)
+    for (const auto& [name, count] : model::licenses_of(reservation->licenses))
+      if (name == layer || (name.starts_with(prefix) && counts(nodes_in_name(name)))) names.insert(name);
+  return names;
+}
+
 }  // namespace
 
 const std::vector<Bitmap>& Pass::nodes_of_layers(const model::ResourceHierarchy& hierarchy) {
@@ -50,8 +77,9 @@ const std::vector<Bitmap>& Pass::nodes_of_layers(const model::ResourceHierarchy&
 
 std::uint64_t Pass::free_in_layer(const QueueEntry& entry, const LicensePool& pool, const std::string& layer) const {
   const TimeS until = now_ + duration_s(job_of(entry).time_limit, &partition_of(entry));
-  const std::uint64_t reserved =
-      reservations_.empty() ? 0 : reservations_.licenses_kept(claim_of(entry, *entry.shape), layer, now_, until);
+  std::uint64_t reserved = 0;
+  for (const std::string& name : reserved_within(layer, all_reservations_, inventory_.settings().resources, cluster_))
+    reserved += reservations_.licenses_kept(claim_of(entry, *entry.shape), name, now_, until);
   const auto free = static_cast<std::uint64_t>(std::max<std::int64_t>(pool.available(layer), 0));
   return free - std::min(free, reserved);
 }

@@ -313,11 +313,29 @@ std::uint32_t final_state(const wire::DbdStepComplete& m, std::uint32_t& kill_ui
   return acct::job_complete;
 }
 
+/// A step that began before its job was resized is in the record of that time. Slurm 22.05 leaves it unfinished.
+std::optional<acct::Step> step_before_resize(Reporter& reporter, const acct::Job& job, const wire::StepId& id) {
+  if (!reports_as(reporter, wire::v23_02)) return std::nullopt;
+  store::JobFilter filter;
+  filter.clusters = {reporter.cluster};
+  filter.job_ids = {job.job_id};
+  std::vector<acct::Job> records = reporter.writer.jobs(filter);
+  std::ranges::sort(records, std::greater(), &acct::Job::submit);
+  TimeS since = job.submit;
+  for (const acct::Job& each : records) {
+    if (each.job_id != job.job_id || each.state != acct::job_resizing_flag || each.end != since) continue;
+    if (auto step = reporter.writer.step(each.db_index, id.step_id, id.step_het_comp)) return step;
+    since = each.submit;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void record_step_complete(Reporter& reporter, const wire::DbdStepComplete& m) {
   acct::Job job = job_for(reporter, m.db_index, m.step_id.job_id.v, m.assoc_id, m.job_submit_time);
   auto found = reporter.writer.step(job.db_index, m.step_id.step_id, m.step_id.step_het_comp);
+  if (!found) found = step_before_resize(reporter, job, m.step_id);
   if (found) {
     acct::Step& step = *found;
     step.end = m.end_time;

@@ -55,8 +55,8 @@ Result<void> JobMemoryLimit::reduce(std::uint32_t job_id, std::uint64_t mib) {
   const StepSettings& settings = node_.setup.settings;
   if (const auto& path = job->steps[kExternStep]->state().cgroup;
       path && conf::confinement_of(node_.setup.config, settings.cgroup).memory)
-    FLURM_TRY_VOID(exec::lower_job_memory(*path, memory_limits(settings.cgroup, mib, settings.real_memory_mib)));
-  if (job->reduced_memory_mib == 0 || mib < job->reduced_memory_mib) job->reduced_memory_mib = mib;
+    FLURM_TRY_VOID(exec::set_job_memory(*path, memory_limits(settings.cgroup, mib, settings.real_memory_mib)));
+  job->reduced_memory_mib = mib;
   return {};
 }
 

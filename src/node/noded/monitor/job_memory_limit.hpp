@@ -19,8 +19,8 @@ class JobMemoryLimit {
   /// The resident memory of the job's steps, in MiB; 0 if it is not measured. Errors: invalid_job_id.
   io::Task<Result<std::uint64_t>> used_mib(std::uint32_t job_id);
 
-  /// Lowers the limit of a job that has an extern step here. Errors: invalid_job_id, invalid_task_memory, and as
-  /// exec::lower_job_memory().
+  /// Lowers the limit of a job that has an extern step here, or restores it after another node has failed to.
+  /// Errors: invalid_job_id, invalid_task_memory, and as exec::set_job_memory().
   Result<void> reduce(std::uint32_t job_id, std::uint64_t mib);
 
  private:
