@@ -27,7 +27,8 @@ std::string password_from(const std::string& script, const store::Place& place) 
       {"PATH=/usr/local/bin:/usr/bin:/bin", "SLURM_STORAGE_HOSTNAME=" + place.host,
        "SLURM_STORAGE_PORT=" + std::to_string(place.port_in_use()), "SLURM_STORAGE_USER=" + place.user});
   if (!password) throw store::DatabaseError("StoragePassScript " + script + " failed or timed out");
-  return std::move(*password);
+  constexpr std::string_view kPrefix = "TOKEN=";  // Slurm requires it
+  return password->substr(password->starts_with(kPrefix) ? kPrefix.size() : 0);
 }
 
 conf::IncludeText includes_beside(const std::string& path) {

@@ -414,6 +414,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.requeue = job.requeue_allowed;
   if (job.allocation && !job.state.finished()) info.resv_ports = job.allocation->resv_ports;
   if (job.allocation) info.licenses_allocated = model::license_text(model::licenses_of(job.licenses()));
+  std::ranges::replace(info.licenses_allocated, ',', ';');
   if (job.state.running() || job.state.suspended()) info.bitflags |= model::job_bit::was_running;
   if (job.cron) {
     info.cronspec = job.cron->spec;

@@ -164,7 +164,7 @@ std::vector<bool> device_of_shares(const GresHeld& held, std::uint32_t per_task,
 
 /// The devices that a task may use.
 std::vector<bool> usable(const GpuBinding& binding, const GresHeld& held, std::uint32_t local_id,
-                         const std::vector<bool>& near, bool count_from_zero) {
+                         const std::vector<bool>& near, bool count_from_zero, bool& is_substitute) {
   using How = GpuBinding::How;
   std::vector<std::uint32_t> own;  // indexes, by position
   for (std::uint32_t i = 0; i < held.devices.size(); ++i)
@@ -207,7 +207,8 @@ std::vector<bool> usable(const GpuBinding& binding, const GresHeld& held, std::u
       break;
     }
   }
-  if (std::ranges::count(out, true) == 0 && !own.empty()) out[own.front()] = true;
+  is_substitute = std::ranges::count(out, true) == 0 && !own.empty();
+  if (is_substitute) out[own.front()] = true;
   return out;
 }
 
@@ -326,7 +327,8 @@ GpuTask bind_gpus(const GpuBinding& binding, std::span<const GresHeld> held, std
   GpuTask out;
   const auto gpus = std::ranges::find_if(held, [&](const GresHeld& each) { return each.kind->name == binding.kind; });
   if (gpus == held.end() || gpus->devices.empty() || binding.how == GpuBinding::How::none) return out;
-  const std::vector<bool> mine = usable(binding, *gpus, local_id, near, count_from_zero);
+  bool is_substitute = false;
+  const std::vector<bool> mine = usable(binding, *gpus, local_id, near, count_from_zero, is_substitute);
   const Lists lists = lists_of(*gpus->kind, gpus->devices, mine, count_from_zero, binding.tasks_share);
   if (!binding.tasks_share) out.devices = mine;
   out.env.push_back("SLURM_STEP_GPUS=" + lists.global);
@@ -336,6 +338,9 @@ GpuTask bind_gpus(const GpuBinding& binding, std::span<const GresHeld> held, std
     out.report = fmt::format("gpu-bind: usable_gres={}; bit_alloc={}; local_inx={}; global_list={}; local_list={}",
                              device_mask(mine), device_mask(gpus->devices),
                              count_from_zero ? std::ranges::count(gpus->devices, true) : 0, lists.global, lists.seen);
+  if (is_substitute && (binding.how == GpuBinding::How::map || binding.how == GpuBinding::How::mask))
+    out.report += fmt::format("{}error: the binding names no allocated device for task {}; it gets the first one",
+                              out.report.empty() ? "" : "\n", local_id);
   return out;
 }
 
