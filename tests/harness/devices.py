@@ -23,7 +23,8 @@ from harness.slurm_site import RELEASE
 LIBRARIES = {"nvml": "libnvidia-ml.so.1", "h200": "libnvidia-ml.so.1", "rsmi": "librocm_smi64.so",
              "oneapi": "libze_loader.so.1", "ipmi": "ipmi.so"}
 # A shell script; $0 is an empty directory.
-COVER_DEV = ('mount -t tmpfs -o mode=755 none "$0"; cd /dev; cp -a null zero full random urandom tty ptmx fd std* "$0"; '
+COVER_DEV = ('mount -t tmpfs -o mode=755 none "$0"; cd /dev; '
+             'cp -a null zero full random urandom tty ptmx fd std* "$0"; '
              'for each in pts shm; do mount --mkdir --rbind $each "$0/$each"; done; mount --move "$0" /dev')
 FILES = [*(f"nvidia{n}" for n in (0, 1, 240, 241, 242, 243)), "dri/renderD128", "dri/renderD129",
          *(f"nvidia-caps/nvidia-cap{n}" for n in range(32))]
