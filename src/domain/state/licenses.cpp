@@ -82,7 +82,7 @@ void recount_all_layers(ClusterState& state) {
 }
 
 std::string with_license_servers(const ClusterState& state, std::string_view request) {
-  const std::string list = model::with_variables_replaced(request, state.settings.resources);
+  std::string list = model::with_variables_replaced(request, state.settings.resources);
   if (!state.settings.fuzzy_licenses || list.empty()) return list;
   return model::with_license_servers(list, model::licenses_of(state.licenses()));
 }
