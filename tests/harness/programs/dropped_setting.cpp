@@ -2,10 +2,10 @@
 //
 // The row is "FILE KEY_OR_- NAME", in FLURM_DROPPED_SETTING or in the file dropped-setting beside the program, which
 // also reaches daemons that get another environment.
-#include <strings.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -17,7 +17,7 @@ namespace flurm::conf {
 namespace {
 
 bool equal_words(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && strncasecmp(a.data(), b.data(), a.size()) == 0;
+  return std::ranges::equal(a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
 }
 
 struct DroppedRow {

@@ -22,7 +22,9 @@ std::string in_quotes(std::string_view word) {
 
 /// For a user's path. It stays bare if it can, because the pattern may have quotes of its own.
 std::string as_shell_word(std::string_view word) {
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) || std::string_view("/._-+,:@").contains(c); };
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) || std::string_view("/._-+,:@").contains(c);
+  };
   return !word.empty() && std::ranges::all_of(word, is_plain) ? std::string(word) : in_quotes(word);
 }
 
