@@ -155,7 +155,7 @@ TEST_F(Power, what_an_administrator_took_down_stays_down) {
   booting_job();
   run(state::UpdateNodes{.nodes = {0}, .state = static_cast<std::uint32_t>(NodeBase::down), .reason = "fan"});
   pass(500);
-  EXPECT_EQ(state.node(0)->reason, "fan");
+  EXPECT_EQ(state.node(0)->reason, "fan : ResumeTimeout reached");
   EXPECT_EQ(with(node_flag::powered_down), "n[1-4]");
 }
 
