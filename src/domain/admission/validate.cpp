@@ -129,7 +129,8 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
                 script_bytes_max);
   FLURM_TRY_VOID(
       model::check_length("command line", desc.submit_line.value_or(""), config.sched_params.max_submit_line_size));
-  if (desc.num_tasks != 0 && desc.min_nodes != kNoVal32 && desc.num_tasks < desc.min_nodes)
+  // Clients derive such a node count from --gpus.
+  if (desc.num_tasks != 0 && desc.min_nodes != kNoVal32 && desc.num_tasks < desc.min_nodes && !desc.tres_per_job)
     return fail(Errc::bad_task_count, "{} tasks cannot run on {} nodes", desc.num_tasks, desc.min_nodes);
   if (batch && desc.script && desc.environment.empty()) return fail(Errc::environment_missing);
   if (desc.bitflags & model::job_bit::expedited_requeue && !config.slurmctld_params.enable_expedited_requeue)

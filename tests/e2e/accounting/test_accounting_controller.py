@@ -169,8 +169,10 @@ class Resized(Fates):
         time.sleep(1)
         c.run("scancel", job)
         c.wait_end(job)
+        before, self.text = self.text, ""
         self.told(c, "fewer nodes, and over", job, runs=2)
-        return self.text
+        # 22.05 never completes the steps that outlast a resize. A scenario compares those with 26.05.
+        return before + re.sub(r"(?m)^.*\bJobID=1\.(0|batch|extern) .*\n", "", self.text)
 
     def recorded(self, c, job, rows):
         wait_for(lambda: len([row for row in c.sacct("-j", job) if row["State"] == "RUNNING"]) == rows, 30, "records")

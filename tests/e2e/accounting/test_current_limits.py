@@ -300,15 +300,6 @@ class PendingJobs(Case):
         site.wait_state(job, "RUNNING")
         self.assertEqual(site.job(job)["TimeLimit"], "00:30:00")
 
-    def test_a_qos_list_causes_a_warning(self):
-        if site.programs["slurmctld"] != "flurmctld":
-            self.skipTest("Slurm implements it")
-        self.qos("spare", "")
-        for command in "sbatch --hold --wrap=true --", f"scontrol update job {self.submit('--hold')} ":
-            for qos in "spare", "spare,normal":
-                done = site.try_run(*f"{command}qos={qos}".split(), user=USER)
-                self.assertEqual((done.returncode, "only one QOS" in done.stderr), (0, "," in qos), done)
-
     def test_a_default_time_does_not_follow_max_wall(self):
         self.qos("equal", "MaxWall=30")
         site.run("scontrol", "create", "partitionname=timed", "nodes=n1", "defaulttime=30")

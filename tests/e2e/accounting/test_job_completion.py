@@ -48,6 +48,7 @@ class AsSlurm(unittest.TestCase):
                 c.run(*words, job)
             # It is chance which of Slurm's schedulers comes first, and whether one has seen the held job.
             lines = [line.replace(c.work, "WORK").replace("JobHeldUser", "None") for line in records(c, 9)]
+            lines = [re.sub(r"(ELIGIBLE|SLUID)=\w+ ", "", line) for line in lines]  # 22.05 lacks them
             return [re.sub(r"\d{4}-\d\d-\d\dT[\d:]{8}|\b[12]\d{9}\b|Sched(Main|Backfill)", "*", x) for x in lines]
 
     def compare(self, kind, place):

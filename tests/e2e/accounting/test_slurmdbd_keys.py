@@ -139,7 +139,9 @@ class Database(unittest.TestCase):
     def test_tls_and_storage_pass_script(self):
         c = Site("")
         self.addCleanup(c.__exit__)
-        key, certificate, script, conf = (pathlib.Path(c.folder, name) for name in ("key", "pem", "pass", "dbd.conf"))
+        key, certificate, script = (pathlib.Path(c.folder, name) for name in ("key", "pem", "pass"))
+        conf = pathlib.Path(c.folder, "tls/slurmdbd.conf")
+        conf.parent.mkdir()
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost",
                         "-keyout", key, "-out", certificate], check=True, capture_output=True)
         shutil.chown(key, "mysql")

@@ -121,7 +121,7 @@ class Check(unittest.TestCase):
     def test_includes_of_topology(self):
         tree, top = USUAL + "TopologyPlugin=topology/tree\n", {"topology.conf": "Include more\n"}
         self.check(tree, True, beside={**top, "more": "SwitchName=s Nodes=a[1-2]"})
-        self.check(tree, False, "more:2: error", beside={**top, "more": "\nSwitchName=s Nods=a1"})
+        self.check(tree, False, "more:2: error", beside={**top, "more": "\nSwitchName=s Nodes=a[1"})
         self.check(tree, False, "No such file", beside=top)
         self.check(tree, False, "16 levels", beside={**top, "more": "Include topology.conf\n"})
 

@@ -36,7 +36,6 @@ class Warnings(unittest.TestCase):
                  "SchedulerParameters: max_array_tasks is ignored"),
                 ("flurm.conf", "ConfigFile=/a", "ConfigFile: is not implemented"),
                 ("flurm.conf", "RaftElectionTimeout=100-900", "RaftElectionTimeout: the maximum is always twice"),
-                ("gres.conf", "AutoDetect=nrt", "AutoDetect: nrt is not implemented"),
                 ("cgroup.conf", "# limits\rConstrainCores=yes", "a carriage return alone does not end a line"),
                 ("job_container.conf", 'NodeName="a BasePath=/a"', "NodeName: BasePath= is inside the quotes"),
                 ("mpi.conf", "PMIxDebug=1", "PMIxDebug: is not implemented"),

@@ -96,9 +96,9 @@ class Submission(unittest.TestCase):
 
 class Placement(unittest.TestCase):
     def test_units(self):
-        for unit, cpus in (("CR_CPU", "2"), ("CR_CPU_Memory", "2"), ("CR_Core,CR_ONE_TASK_PER_CORE", "4")):
+        for unit, cpus in (("CR_CPU", "3"), ("CR_CPU_Memory", "3"), ("CR_Core,CR_ONE_TASK_PER_CORE", "6")):
             with self.subTest(unit), Configured("SelectTypeParameters=" + unit, cpus=8, threads=2) as c:
-                self.assertEqual(c.running("-n2", "--mem=9000")["NumCPUs"], cpus)
+                self.assertEqual(c.running("-n3", "--mem=9000")["NumCPUs"], cpus)
                 second = c.submit("--mem=9000")
                 c.wait_reason(second, "Resources") if "Memory" in unit else c.wait_state(second, "COMPLETED")
 

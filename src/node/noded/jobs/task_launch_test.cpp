@@ -312,7 +312,7 @@ TEST_F(TaskLaunchTest, the_first_step_supplies_the_prologs_variables) {
 }
 
 TEST_F(TaskLaunchTest, options_without_effect_are_named) {
-  setup_.settings.influx.emplace();
+  setup_.settings.influx.emplace().profile = conf::kProfileAll;
   setup_.config.job_acct_gather_type = "jobacct_gather/linux";
   wire::LaunchTasks order = step(0, "true");
   const auto plan = [&] {
