@@ -1,5 +1,6 @@
 // conf/aliases_test.cpp — another name for a setting gives the same configuration. Other tests observe its effect.
 #include "conf/other_conf.hpp"
+#include "conf/plugin_files.hpp"
 #include "conf/profile_conf.hpp"
 #include "conf/slurm_conf.hpp"
 #include "gtest/gtest.h"
@@ -23,11 +24,25 @@ TEST(Aliases, debug_flags) {
 }
 
 TEST(Aliases, interconnect) {
-  const Config config = slurm_conf_with("AcctGatherInfinibandType=acct_gather_infiniband/ofed");
+  const Config config = slurm_conf_with(
+      "AcctGatherProfileType=acct_gather_profile/hdf5\nAcctGatherInfinibandType=acct_gather_infiniband/ofed");
   EXPECT_EQ(config.acct_gather_interconnect_type, "acct_gather_interconnect/ofed");
   std::vector<Diagnostic> problems;
-  for (const char* line : {"InterconnectOFEDPort=2", "InfinibandOFEDPort=2"})
+  for (const char* line : {"ProfileHDF5Dir=/p\nInterconnectOFEDPort=2", "ProfileHDF5Dir=/p\nInfinibandOFEDPort=2"})
     EXPECT_EQ(parse_profile_conf(config, line, "acct_gather.conf", {}, problems).value().ofed_port, 2U) << line;
+}
+
+TEST(Aliases, cpus_of_a_node) {
+  EXPECT_EQ(slurm_conf_with("NodeName=n1 Procs=6").nodes.at(0).cpus,
+            slurm_conf_with("NodeName=n1 CPUs=6").nodes.at(0).cpus);
+}
+
+TEST(Aliases, private_burst_buffers) {
+  std::vector<Diagnostic> problems;
+  const auto flags = [&](const char* line) {
+    return parse_burst_buffer_conf(line, "burst_buffer.conf", {}, problems).flags;
+  };
+  EXPECT_EQ(flags("PrivateData=yes"), flags("Flags=PrivateData"));
 }
 
 TEST(Aliases, keys_of_gres_conf) {

@@ -108,7 +108,10 @@ TEST(Configured, disable_remote_singleton) {
 }
 
 TEST(Configured, usage_decays_and_is_reset) {
-  ConfiguredWorld w("\nPriorityType=priority/multifactor\nPriorityDecayHalfLife=60\nPriorityUsageResetPeriod=DAILY");
+  ConfiguredWorld w(
+      "\nAccountingStorageType=accounting_storage/slurmdbd\nPriorityType=priority/"
+      "multifactor\nPriorityDecayHalfLife=60\nPriorityUsageResetPeriod=DAILY");
+  w.run(state::PutBooks{.whole = true});
   w.now = TimeS{1'700'006'400};  // midnight
   w.state.qos_usage.set(1, std::make_shared<const acct::Usage>(acct::Usage{.raw = 1000}));
   const auto usage_after = [&](std::int64_t hours) {

@@ -17,12 +17,14 @@ using sched::test::job;
 
 /// Four nodes of one core in the partitions debug and other.
 struct ConfiguredScheduler : sched::test::World {
-  explicit ConfiguredScheduler(const std::string& lines) {
+  explicit ConfiguredScheduler(const std::string& lines, const char* priority_type = "basic") {
     std::vector<conf::Diagnostic> problems;
     const std::string usual =
         "ClusterName=test\nSlurmctldHost=h\nSelectType=select/cons_tres\nSelectTypeParameters=CR_Core\n"
-        "PriorityType=priority/multifactor\nAccountingStorageType=accounting_storage/slurmdbd\n";
-    const conf::Config config = conf::parse_slurm_conf(usual + lines, "slurm.conf", {}, problems).value();
+        "AccountingStorageType=accounting_storage/slurmdbd\n";
+    const conf::Config config = conf::parse_slurm_conf(usual + "PriorityType=priority/" + priority_type + "\n" + lines,
+                                                       "slurm.conf", {}, problems)
+                                    .value();
     view.settings = configure_command(config, 0).settings;
     limits = scheduler_limits(config, {});
     nodes("n[1-4]", 1, 1, 1);
@@ -58,7 +60,7 @@ struct ConfiguredScheduler : sched::test::World {
 /// The factors of a job of one node and four minutes that was submitted at 0 and is eligible from `eligible_s`.
 model::PriorityFactors factors_with(const std::string& lines, std::int64_t now_s = 0, std::int64_t eligible_s = 1) {
   constexpr TimeS kSubmitted{1'800'000'000};  // a multiple of every period here
-  ConfiguredScheduler w(lines);
+  ConfiguredScheduler w(lines, "multifactor");
   const JobId id = w.edit(w.submit(job().nodes(1).tasks(1).minutes(4)), [&](model::Job& each) {
     each.submit_time = kSubmitted;
     each.accrue_time = kSubmitted + (eligible_s - 1);
@@ -91,7 +93,7 @@ TEST(ConfiguredPriority, factors_that_are_not_normalized) {
     acct::Books records;
     records.qos.set(1, {.id = 1, .priority = 10});
     records.qos.set(2, {.id = 2, .priority = 40});
-    const ConfiguredScheduler w("PriorityWeightQOS=1\n" + lines);
+    const ConfiguredScheduler w("PriorityWeightQOS=1\n" + lines, "multifactor");
     return acct::account_factors(records, {}, w.view.settings.priority).qos.at(1);
   };
   EXPECT_EQ(qos_factor(""), 0.25);
@@ -117,7 +119,7 @@ TEST(ConfiguredPriority, fair_share_formulas) {
     for (const std::uint32_t id : {1U, 2U, 4U})
       usage.set(id, std::make_shared<const acct::Usage>(acct::Usage{.raw = 8}));
     for (const auto& [id, share] :
-         acct::fair_shares(two_accounts(), usage, ConfiguredScheduler(lines).view.settings.priority))
+         acct::fair_shares(two_accounts(), usage, ConfiguredScheduler(lines, "multifactor").view.settings.priority))
       if (id == assoc) return share.factor;
     return -1.0;
   };

@@ -211,8 +211,8 @@ class Files(Case):
         self.assertIn("sacct -a", self.flurm("--jobs=slurm.conf", status=1))
 
     def test_options_without_effect_are_named(self):
-        self.starts([job()], "--set=SchedulerParameters=bf_window=10")
-        self.assert_assumes("bf_window")
+        self.starts([job()], "--set=SchedulerParameters=bf_resolution=10")
+        self.assert_assumes("bf_resolution")
 
     def test_names_stay_text(self):
         self.starts([job(Account="<b>\x1b[2J", User="=1,2"), job()], "--report=out.html")
