@@ -111,7 +111,10 @@ TEST(Configured, usage_decays_and_is_reset) {
   ConfiguredWorld w(
       "\nAccountingStorageType=accounting_storage/slurmdbd\nPriorityType=priority/"
       "multifactor\nPriorityDecayHalfLife=60\nPriorityUsageResetPeriod=DAILY");
-  w.run(state::PutBooks{.whole = true});
+  state::PutBooks records{.whole = true};
+  records.records.set_assoc({.id = 1, .cluster = "test", .account = "root"});
+  records.records.qos.set(1, {.id = 1, .name = "normal"});
+  w.run(records);
   w.now = TimeS{1'700'006'400};  // midnight
   w.state.qos_usage.set(1, std::make_shared<const acct::Usage>(acct::Usage{.raw = 1000}));
   const auto usage_after = [&](std::int64_t hours) {
