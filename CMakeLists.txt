@@ -3,9 +3,11 @@ cmake_minimum_required(VERSION 3.25)
 project(flurm VERSION 0.4.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
+include(compiler)
 include(options)
 include(hardening)
 include(features)
+include(libraries)
 include(suite)
 include(flurm)
 

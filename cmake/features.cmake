@@ -9,13 +9,6 @@ option(FLURM_WITH_PMIX "srun --mpi=pmix (OpenPMIx)" ON)
 option(FLURM_WITH_PAM "UsePAM (Linux-PAM)" ON)
 option(FLURM_WITH_SQL_SERVERS "Accounting in MariaDB, MySQL or PostgreSQL (SOCI)" ON)
 
-# Stops unless the variable `found` is true.
-function(flurm_feature_needs feature library found)
-  if(NOT ${found})
-    message(FATAL_ERROR "${library} was not found. Install its development package, or configure with -DFLURM_WITH_${feature}=OFF.")
-  endif()
-endfunction()
-
 # Defines FLURM_WITH_<feature> as 0 or 1 for one source file, so that changing an option recompiles little.
 function(flurm_feature_source source)
   flurm_compile_alone(${source})

@@ -104,7 +104,6 @@ function(flurm_library)
   set_property(GLOBAL APPEND PROPERTY flurm_link_tests ${ARG_NAME}_link)
 
   if(tests AND BUILD_TESTING)
-    find_package(GTest REQUIRED)
     add_executable(${ARG_NAME}_test ${tests})
     if(NOT ARG_APART)
       flurm_unity(${ARG_NAME}_test 8)

@@ -59,7 +59,8 @@ find_program(MOLD mold)
 if(MOLD AND FLURM_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
-
-find_package(PkgConfig REQUIRED)
-find_package(Threads REQUIRED)
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+# Plain ar indexes objects for link-time optimization only if the compiler's plugin is installed for it.
+if(CMAKE_CXX_FLAGS MATCHES "-flto" AND CMAKE_CXX_COMPILER_AR AND CMAKE_CXX_COMPILER_RANLIB)
+  set(CMAKE_AR ${CMAKE_CXX_COMPILER_AR})
+  set(CMAKE_RANLIB ${CMAKE_CXX_COMPILER_RANLIB})
+endif()

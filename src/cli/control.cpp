@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kQueryTimeout{3}, kCommandTimeout{70};
 constexpr std::string_view kApiDisabled =
     "this command needs the HTTP API, which is disabled (HttpPort=0 in flurm.conf)";
 
-Result<http_client::Response> send_to(const Site& site, const std::string& host, http_client::Request request,
+Result<http_client::Response> send_to(const Site& site, const std::string& host, const http_client::Request& request,
                                       std::chrono::seconds timeout, std::size_t body_max) {
   const conf::WebOptions& web = site.web;
   const std::string& name = web.server_name.empty() ? host : web.server_name;
@@ -32,7 +32,7 @@ Result<http_client::Response> send_to(const Site& site, const std::string& host,
                               .ca_file = web.ca_file,
                               .server_name = web.server_name,
                               .server_address = host});
-  return client.send(std::move(request));
+  return client.send(request);
 }
 
 std::string error_of(const http_client::Response& answer) {

@@ -1,20 +1,23 @@
 # The programs. Each is src/programs/<name>.cpp and a list of rooms.
 
 # The supervisor starts once per job: it is linked statically (half the start-up time of a dynamic program), from the
-# rooms' archives themselves, because the targets would bring shared libraries along. Not with sanitizers or {fmt} ≥ 11.
-find_package(fmt REQUIRED)
-if(FLURM_SANITIZE OR NOT fmt_VERSION VERSION_LESS 11)
+# rooms' archives themselves, because the targets would bring shared libraries along.
+include(static_stepd)
+if(NOT flurm_static_stepd)
   flurm_program(NAME flurmstepd DEPS stepd)
 else()
   add_executable(flurmstepd ${CMAKE_SOURCE_DIR}/src/programs/flurmstepd.cpp
                             ${CMAKE_SOURCE_DIR}/src/programs/fmt_for_static.cpp)
   target_include_directories(flurmstepd PRIVATE ${CMAKE_SOURCE_DIR}/src/common ${CMAKE_SOURCE_DIR}/src/node)
+  target_include_directories(flurmstepd SYSTEM PRIVATE ${FMT_INCLUDE_DIRS})
   target_compile_options(flurmstepd PRIVATE ${FLURM_LESS_OPTIMIZED})
   foreach(room stepd exec codec base)
     add_dependencies(flurmstepd flurm_${room})
     target_link_libraries(flurmstepd PRIVATE $<TARGET_FILE:flurm_${room}>)
   endforeach()
-  set_target_properties(flurmstepd PROPERTIES FLURM_STATIC ON)
+  set_target_properties(flurmstepd PROPERTIES FLURM_STATIC ON INSTALL_RPATH "" SKIP_BUILD_RPATH ON)
+  flurm_finish_static_command(finish $<TARGET_FILE:flurmstepd>)
+  add_custom_command(TARGET flurmstepd POST_BUILD COMMAND ${finish} VERBATIM)
   target_link_options(flurmstepd PRIVATE -fuse-ld=bfd)  # mold may take base/log.cpp unasked, and so spdlog
   target_link_options(flurmstepd PRIVATE -Wl,--gc-sections)  # each 64 KiB of code that it touches is a page fault, in each task too
 endif()
@@ -37,8 +40,6 @@ if(FLURM_WITH_LUA)
   add_dependencies(flurmctld flurmlua)
 endif()
 if(FLURM_WITH_LUA AND FLURM_WITH_LUA51)  # the same sources with another interpreter
-  pkg_search_module(LUA51 IMPORTED_TARGET lua5.1 lua-5.1 lua51)
-  flurm_feature_needs(LUA51 "Lua 5.1" LUA51_FOUND)
   get_target_property(lua_sources flurm_lua SOURCES)
   list(FILTER lua_sources EXCLUDE REGEX buffer_function)
   add_executable(flurmlua51 ${CMAKE_SOURCE_DIR}/src/programs/flurmlua.cpp ${lua_sources})

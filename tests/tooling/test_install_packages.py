@@ -4,6 +4,7 @@ apt-get, dpkg-query and sudo are programs of the test: nothing is installed.
 """
 
 import os
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -59,6 +60,45 @@ class InstallPackages(unittest.TestCase):
         done, calls = self.run_with(held_times=0, **ENABLING)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertEqual(calls, ["update", "install", "disable:added.service"])
+
+
+class Dnf(unittest.TestCase):
+    """A PATH without apt-get. Only "cmake" and "munge" are installed."""
+
+    def run_with(self, release, *kinds, status=0, **more):
+        programs = {"id": "echo 0", "dnf": f'echo "dnf $*"; exit {status}',
+                    "rpm": f'[ "$1" != --eval ] || {{ echo {release}; exit; }}; [[ $4 = cmake || $4 = munge ]]', **more}
+        with tempfile.TemporaryDirectory() as folder:
+            for name in "awk", "dirname", "readlink":
+                os.symlink(shutil.which(name), f"{folder}/{name}")
+            for name, text in programs.items():
+                with open(f"{folder}/{name}", "w") as file:
+                    file.write("#!/bin/bash\n" + text + "\n")
+                os.chmod(f"{folder}/{name}", 0o755)
+            return subprocess.run([TOOL, *kinds], env={"PATH": folder}, capture_output=True, text=True, timeout=60)
+
+    def installed(self, *arguments, **programs):
+        done = self.run_with(*arguments, **programs)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout.partition("dnf install -y -q --setopt=install_weak_deps=False")[2].split()
+
+    def test_only_release_9_gets_a_newer_compiler(self):
+        self.assertEqual(set(self.installed(9, "build")) - set(self.installed(10, "build")), {"gcc-toolset-14"})
+        self.assertNotIn("cmake", self.installed(10, "build"))
+
+    def test_a_sites_own_slurm_is_kept(self):
+        self.assertEqual(self.installed(9, "use"), ["slurm", "procps-ng"])
+        self.assertEqual(self.installed(9, "use", sbatch="true"), ["procps-ng"])
+
+    def test_a_failure_names_the_repositories(self):
+        done = self.run_with(9, "build", status=1)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("epel-release", done.stdout)
+
+    def test_the_tests_need_debian(self):
+        done = self.run_with(9, "build", "test")
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual(done.stdout, 'Packages of the kind "test" are listed only for Debian.\n')
 
 
 if __name__ == "__main__":

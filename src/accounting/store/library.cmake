@@ -1,11 +1,8 @@
 # Accounting's database: own schema with numbered migrations. SQLite; MariaDB and PostgreSQL through SOCI.
-pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
 flurm_library(NAME store APART DEPS base acct EXTERNAL PkgConfig::SQLITE)
 flurm_feature_source(sql_server.cpp SQL_SERVERS)
 if(FLURM_WITH_SQL_SERVERS)
-  find_library(SOCI_LIBRARY soci_core)
-  flurm_feature_needs(SQL_SERVERS SOCI SOCI_LIBRARY)
-  target_link_libraries(flurm_store PRIVATE ${SOCI_LIBRARY})
+  target_link_libraries(flurm_store PRIVATE Found::SOCI)
 endif()
 # g++ 12 at -O2 warns of std::variant's moves.
 target_compile_options(flurm_store PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)

@@ -1,9 +1,4 @@
 # Ground: what every other room may use.
-pkg_check_modules(FMT REQUIRED IMPORTED_TARGET fmt)
-pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
-if(BUILD_TESTING)
-  find_package(rapidcheck REQUIRED)
-endif()
 flurm_library(NAME base EXTERNAL PkgConfig::FMT PkgConfig::SPDLOG Threads::Threads
   TEST_EXTERNAL rapidcheck_gtest)
 # The supervisor is linked without the log, which needs spdlog.

@@ -1,8 +1,11 @@
 // http/server_test.cpp — requests reach the loop, answers come back, and slow or ended handlers cost no thread.
 #include "http/server.hpp"
 
+#include <curl/curl.h>
 #include <gtest/gtest.h>
-#include <httplib.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <thread>
 
@@ -10,6 +13,40 @@
 
 namespace flurm::http {
 namespace {
+
+struct Curl {
+  struct Reply {
+    long status = 0;
+    std::string content_type, body;
+  };
+
+  /// Sends a GET, or a POST if there is a body.
+  Reply ask(const std::string& target, const std::string& body = "") const {
+    Reply reply;
+    CURL* curl = curl_easy_init();
+    curl_slist* headers = curl_slist_append(nullptr, "X-Test: yes");
+    curl_easy_setopt(curl, CURLOPT_URL, ("http://127.0.0.1:" + std::to_string(port) + target).c_str());
+    curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
+    if (!body.empty()) curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body.c_str());
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, collect);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &reply.body);
+    EXPECT_EQ(curl_easy_perform(curl), CURLE_OK);
+    const char* type = nullptr;
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply.status);
+    curl_easy_getinfo(curl, CURLINFO_CONTENT_TYPE, &type);
+    reply.content_type = type ? type : "";
+    curl_easy_cleanup(curl);
+    curl_slist_free_all(headers);
+    return reply;
+  }
+  static std::size_t collect(char* data, std::size_t, std::size_t size, void* body) {
+    static_cast<std::string*>(body)->append(data, size);
+    return size;
+  }
+
+  std::uint16_t port;
+};
 
 class HttpTest : public testing::Test {
  protected:
@@ -24,12 +61,12 @@ class HttpTest : public testing::Test {
     co_return Response{.body = "{\"n\":" + request.query["n"] + "}"};
   }
   /// Runs `ask` on a thread of its own while the loop turns.
-  void client(std::function<void(httplib::Client&)> ask) {
+  void client(std::function<void(Curl&)> ask) {
     auto made = Server::listen(loop, options, [this](Request request) { return handle(std::move(request)); });
     ASSERT_TRUE(made) << made.error().text;
     server = std::move(*made);
     std::thread thread([&] {
-      httplib::Client http("127.0.0.1", server->port());
+      Curl http{server->port()};
       ask(http);
       loop.stop();
     });
@@ -61,35 +98,33 @@ class HttpTest : public testing::Test {
 };
 
 TEST_F(HttpTest, a_request_arrives_whole_and_is_answered) {
-  client([](httplib::Client& http) {
-    const auto got = http.Post("/a%20b?n=7", {{"X-Test", "yes"}}, "text", "text/plain");
-    ASSERT_TRUE(got);
-    EXPECT_EQ(got->status, 200);
-    EXPECT_EQ(got->body, "{\"n\":7}");
-    EXPECT_EQ(got->get_header_value("Content-Type"), "application/json");
-    EXPECT_EQ(http.Get("/missing")->status, 404);
+  client([](Curl& http) {
+    const auto got = http.ask("/a%20b?n=7", "text");
+    EXPECT_EQ(got.status, 200);
+    EXPECT_EQ(got.body, "{\"n\":7}");
+    EXPECT_EQ(got.content_type, "application/json");
+    EXPECT_EQ(http.ask("/missing").status, 404);
   });
   EXPECT_EQ(seen.path, "/missing");
   EXPECT_EQ(seen.peer, "127.0.0.1");
 }
 
 TEST_F(HttpTest, headers_and_body_are_passed_on) {
-  client([](httplib::Client& http) { http.Post("/x?n=1", {{"X-Test", "yes"}}, "text", "text/plain"); });
+  client([](Curl& http) { http.ask("/x?n=1", "text"); });
   EXPECT_EQ(seen.method, "POST");
   EXPECT_EQ(seen.headers["x-test"], "yes");
   EXPECT_EQ(seen.body, "text");
 }
 
 TEST_F(HttpTest, a_body_over_the_bound_is_refused) {
-  client(
-      [](httplib::Client& http) { EXPECT_EQ(http.Post("/x?n=1", std::string(1001, 'x'), "text/plain")->status, 413); });
+  client([](Curl& http) { EXPECT_EQ(http.ask("/x?n=1", std::string(1001, 'x')).status, 413); });
   EXPECT_EQ(seen.path, "");
 }
 
 TEST_F(HttpTest, a_slow_handler_costs_its_own_client_a_504) {
-  client([](httplib::Client& http) {
-    EXPECT_EQ(http.Get("/slow")->status, 504);
-    EXPECT_EQ(http.Get("/x?n=2")->status, 200);
+  client([](Curl& http) {
+    EXPECT_EQ(http.ask("/slow").status, 504);
+    EXPECT_EQ(http.ask("/x?n=2").status, 200);
   });
 }
 
@@ -107,12 +142,12 @@ TEST_F(HttpTest, what_nobody_began_with_can_be_asked_elsewhere) {
 }
 
 TEST_F(HttpTest, a_long_answer_arrives_whole) {
-  client([](httplib::Client& http) { EXPECT_EQ(http.Get("/long")->body.size(), 5'000'001u); });
+  client([](Curl& http) { EXPECT_EQ(http.ask("/long").body.size(), 5'000'001u); });
 }
 
 TEST_F(HttpTest, the_deadline_is_for_the_whole_request) {
   options.request_ms = 200;
-  client([this](httplib::Client&) {
+  client([this](Curl&) {
     const int fd = say("GET /x HTTP/1.1\r\n");
     int lines = 0;
     for (; lines < 1000 && send(fd, "A: b\r\n", 6, MSG_NOSIGNAL) == 6; ++lines) usleep(20'000);
@@ -123,16 +158,16 @@ TEST_F(HttpTest, the_deadline_is_for_the_whole_request) {
 
 TEST_F(HttpTest, the_oldest_unfinished_request_gives_way) {
   options.connections_max = 2;
-  client([this](httplib::Client& http) {
+  client([this](Curl& http) {
     const int first = say("GET "), second = say("GET ");
-    EXPECT_EQ(http.Get("/x?n=1")->status, 200);
+    EXPECT_EQ(http.ask("/x?n=1").status, 200);
     EXPECT_EQ(status_of(first), 0);
     close(second);
   });
 }
 
 TEST_F(HttpTest, what_is_out_of_form_reaches_no_handler) {
-  client([this](httplib::Client&) {
+  client([this](Curl&) {
     const std::string post = "POST /x HTTP/1.1\r\n";
     const std::pair<std::string, int> cases[] = {{"GET x HTTP/1.1", 400},
                                                  {"GET /x", 400},
@@ -150,7 +185,7 @@ TEST_F(HttpTest, what_is_out_of_form_reaches_no_handler) {
 }
 
 TEST_F(HttpTest, a_body_may_come_in_chunks) {
-  client([this](httplib::Client&) {
+  client([this](Curl&) {
     const int fd = say("POST /x HTTP/1.1\r\nTransfer-Encoding: Chunked\r\n\r\n");
     for (const char byte : std::string("3\r\nin \r\nA;x=y\r\ntwo chunks\r\n0\r\nTrailer: x\r\n\r\n")) {
       send(fd, &byte, 1, MSG_NOSIGNAL);
@@ -162,7 +197,7 @@ TEST_F(HttpTest, a_body_may_come_in_chunks) {
 }
 
 TEST_F(HttpTest, a_client_that_expects_it_is_told_to_continue) {
-  client([this](httplib::Client&) {
+  client([this](Curl&) {
     const int fd = say("POST http://a:1?n=2 HTTP/1.1\r\nHost: b\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n");
     std::string interim(25, ' ');
     recv(fd, interim.data(), interim.size(), MSG_WAITALL);
@@ -174,7 +209,7 @@ TEST_F(HttpTest, a_client_that_expects_it_is_told_to_continue) {
 }
 
 TEST_F(HttpTest, a_taken_port_is_told) {
-  client([this](httplib::Client&) {
+  client([this](Curl&) {
     const auto second = Server::listen(loop, {.host = "127.0.0.1", .port = server->port()}, {});
     ASSERT_FALSE(second);
     EXPECT_EQ(second.error().code, Errc::io);

@@ -3,16 +3,12 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
 
 #include "base/result.hpp"
-#include "exec/fd.hpp"
-
-namespace httplib {
-class Client;
-}
 
 namespace flurm::http_client {
 
@@ -22,13 +18,13 @@ class Interruption {
   /// Never blocks.
   void raise();
   bool raised() const { return raised_; }
-  /// raise() shuts this socket down, in place of the one before.
-  void watch(int socket);
+  /// raise() calls `wake`, in place of the one before.
+  void on_raise(std::function<void()> wake);
 
  private:
   std::atomic<bool> raised_ = false;
   std::mutex mutex_;
-  exec::Fd socket_;  // a copy, so that its number is never another file's
+  std::function<void()> wake_;
 };
 
 struct Options {
@@ -63,13 +59,13 @@ class Client {
   ~Client();
 
   /// Errors: communications_connection (nothing was sent); io (the server may have received the request).
-  Result<Response> send(Request request);
+  Result<Response> send(const Request& request);
 
  private:
-  void configure();
+  class Session;
 
   Options options_;
-  std::unique_ptr<httplib::Client> client_;
+  std::unique_ptr<Session> session_;
 };
 
 }  // namespace flurm::http_client

@@ -1,4 +1,2 @@
-# A blocking HTTP and HTTPS client over cpp-httplib.
-include(httplib)
-flurm_find_httplib(httplib)
-flurm_library(NAME http_client SELDOM DEPS base exec EXTERNAL ${httplib})
+# A blocking HTTP and HTTPS client over libcurl.
+flurm_library(NAME http_client SELDOM DEPS base EXTERNAL PkgConfig::CURL)

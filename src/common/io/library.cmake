@@ -1,5 +1,4 @@
 # The event loop (libuv), coroutines, streams, timers, worker threads.
-pkg_check_modules(LIBUV REQUIRED IMPORTED_TARGET libuv)
 flurm_library(NAME io APART DEPS base EXTERNAL PkgConfig::LIBUV)
 # UBSan's vptr check opens a pipe, so it reports every object as invalid in the test that has no free file descriptor.
 if(FLURM_SANITIZE MATCHES undefined AND BUILD_TESTING)

@@ -4,8 +4,6 @@ flurm_library(NAME http_api SELDOM TOGETHER 8
 
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/page/*)
 if(FLURM_WITH_CHARTS)
-  find_file(FLURM_DYGRAPHS dygraph.min.js PATHS /usr/share/javascript/dygraphs NO_CMAKE_FIND_ROOT_PATH)
-  flurm_feature_needs(CHARTS dygraphs FLURM_DYGRAPHS)
   list(APPEND page_files ${FLURM_DYGRAPHS})
 endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page_files})

@@ -13,6 +13,7 @@
 
 #include "base/log.hpp"
 #include "base/result.hpp"
+#include "exec/fd.hpp"
 
 namespace flurm::jobcomp {
 namespace {

@@ -26,10 +26,10 @@ class Site(SideBySide):
         super().__init__("22.05", nodes=1, gpus=0, flurm_extra=CONF + more)
         self.issue("first")
 
-    def issue(self, name):
+    def issue(self, name, *options):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", "/CN=" + name, "-addext", "subjectAltName=DNS:cluster.invalid,IP:127.0.0.1",
-                        "-keyout", name + ".key", "-out", name + ".pem"],
+                        "-keyout", name + ".key", "-out", name + ".pem", *options],
                        cwd=self.work, check=True, capture_output=True)
         self.write("chain.pem", self.read(name + ".pem"))
         self.write("key.pem", self.read(name + ".key"), secret=True)
@@ -62,6 +62,24 @@ class Https(unittest.TestCase):
                 self.assertEqual(c.status_of("/health", "second"), 200)
                 job = c.submit("-H")
                 self.assertEqual(next(data for name, data in events(stream) if name == "jobs")["changed"][0][1], job)
+
+    def test_certificates_are_checked_as_curl_does(self):
+        with Site() as c:
+            c.issue("root")
+            c.issue("intermediate", "-CA", "root.pem", "-CAkey", "root.key")
+            c.issue("common.invalid", "-CA", "intermediate.pem", "-CAkey", "intermediate.key")
+            c.write("chain.pem", c.read("common.invalid.pem") + c.read("intermediate.pem"))
+
+            def status(trusted, name="cluster.invalid"):
+                env = {"FLURM_HTTP_CA_FILE": f"{c.work}/{trusted}.pem", "FLURM_HTTP_SERVER_NAME": name}
+                return c.try_run("flurm", "status", env=env)
+
+            wait_for(lambda: status("root").returncode == 0, what="the new certificate")
+            self.assertEqual(status("intermediate").stderr, "")
+            self.assertEqual(status("root", "Cluster.INVALID").stderr, "")
+            self.assertRegex(status("root", "common.invalid").stderr, "cannot verify .* no alternative certificate")
+            self.assertRegex(status("first").stderr, "cannot verify .* issuer certificate")
+            self.assertRegex(status("absent").stderr, "cannot load the certificate authorities: .*absent.pem")
 
     def test_required(self):
         with Site("HttpTls=require") as c:

@@ -1,5 +1,4 @@
 # Our wire library against Debian's libslurmfull (package slurm-wlm-basic-plugins), loaded at run time.
-find_package(GTest REQUIRED)
 add_executable(libslurm_test consistent.cpp field_trace.cpp libslurm.cpp libslurm_test.cpp mock_munge.cpp)
 target_link_libraries(libslurm_test PRIVATE flurm_wire GTest::gtest_main ${CMAKE_DL_LIBS})
 target_link_options(libslurm_test PRIVATE LINKER:--export-dynamic-symbol=munge_encode,--export-dynamic-symbol=munge_decode)
