@@ -10,6 +10,7 @@ Duties::Duties(io::Loop& loop, const auth::Authenticator& authenticator, Common&
       updater_(updater),
       recall_(loop, authenticator, common),
       maintenance_(loop, common),
+      views_(loop, common),
       self_check_(loop, authenticator, common) {
   common_.status = [this](const std::string& cluster, const wire::AccountingStatusRequest& request) {
     return status(cluster, request);
@@ -21,6 +22,7 @@ void Duties::set_serving(bool is_serving) {
   updater_.set_serving(is_serving);
   recall_.set_serving(is_serving);
   maintenance_.set_serving(is_serving);
+  views_.set_serving(is_serving);
   self_check_.set_serving(is_serving);
 }
 
@@ -30,11 +32,12 @@ void Duties::stop() {
   updater_.stop();
   recall_.set_serving(false);
   maintenance_.set_serving(false);
+  views_.set_serving(false);
   self_check_.stop();
 }
 
 bool Duties::is_idle() const {
-  return updater_.is_idle() && recall_.is_idle() && maintenance_.is_idle() && self_check_.is_idle();
+  return updater_.is_idle() && recall_.is_idle() && maintenance_.is_idle() && views_.is_idle() && self_check_.is_idle();
 }
 
 /// On a worker.

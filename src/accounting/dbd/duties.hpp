@@ -3,6 +3,7 @@
 #include "dbd/controllers/recall.hpp"
 #include "dbd/controllers/updater.hpp"
 #include "dbd/maintenance/schedule.hpp"
+#include "dbd/maintenance/view_keeper.hpp"
 #include "dbd/self_check.hpp"
 
 namespace flurm::dbd {
@@ -26,6 +27,7 @@ class Duties {
   Updater& updater_;
   Recall recall_;
   MaintenanceSchedule maintenance_;
+  ViewKeeper views_;
   SelfCheck self_check_;
 };
 

@@ -275,6 +275,7 @@ void add_entities(acct::Books& books, store::Session& session) {
 
 SlurmBooks read_books(store::Session& session) {
   SlurmBooks all;
+  if (!SlurmTable(session, "cluster_table").has("name")) return all;  // ours has views of some other tables
   add_entities(all.books, session);
   std::vector<acct::Cluster> clusters;
   SlurmTable(session, "cluster_table").each("ORDER BY name", {}, [&](const SlurmRow& row) {
