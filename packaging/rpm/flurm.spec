@@ -17,8 +17,15 @@ Summary:        Workload manager for Slurm's clients: administration tool
 License:        GPL-3.0-or-later
 Source0:        flurm-%{version}.tar.gz
 
-BuildRequires:  cmake >= 3.25, ninja-build, pkgconf-pkg-config, python3, gcc-c++, glibc-static, libstdc++-static
-BuildRequires:  cli11-devel, cpp-httplib-devel, fmt-devel, hwloc-devel, json-devel, libuv-devel, libyaml-devel, lz4-devel, munge-devel
+BuildRequires:  cmake >= 3.25, ninja-build, pkgconf-pkg-config, python3, glibc-static, libstdc++-static
+%if 0%{?rhel} == 9
+# The system's g++ 11 is too old. The toolset adds to the system's libstdc++, and Red Hat's flags load the annobin plugin.
+%global toolset gcc-toolset-14
+BuildRequires:  %{toolset}-gcc-c++, %{toolset}-libstdc++-devel, %{toolset}-annobin-plugin-gcc
+%else
+BuildRequires:  gcc-c++
+%endif
+BuildRequires:  cli11-devel, fmt-devel, hwloc-devel, json-devel, libcurl-devel, libuv-devel, libyaml-devel, lz4-devel, munge-devel
 BuildRequires:  openssl-devel, spdlog-devel, sqlite-devel, systemd-devel
 %{?with_ipmi:BuildRequires: freeipmi-devel}
 %{?with_hdf5:BuildRequires: hdf5-devel}
@@ -67,6 +74,8 @@ FLURM's replacement for slurmdbd.
 
 %build
 %set_build_flags
+%{?toolset:. /opt/rh/%{toolset}/enable}
+%{?toolset:export CC=gcc CXX=g++}
 cmake -B build/package -G Ninja -DCMAKE_BUILD_TYPE=None -DBUILD_TESTING=OFF \
   -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_SBINDIR=%{_sbindir} \
   -DFLURM_WITH_IPMI=%{with ipmi} \
@@ -77,6 +86,7 @@ cmake -B build/package -G Ninja -DCMAKE_BUILD_TYPE=None -DBUILD_TESTING=OFF \
 ninja -C build/package %{?_smp_mflags} programs
 
 %install
+%{?toolset:. /opt/rh/%{toolset}/enable}
 for component in flurm flurmctld flurmnd flurmdbd; do
   DESTDIR=%{buildroot} cmake --install build/package --component $component
 done
