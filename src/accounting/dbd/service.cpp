@@ -29,6 +29,7 @@
 #include "dbd/sandbox.hpp"
 #include "dbd/server.hpp"
 #include "io/clock.hpp"
+#include "io/host_address.hpp"
 #include "io/timer.hpp"
 #include "store/migrations.hpp"
 #include "store/tcp_sockets.hpp"
@@ -76,9 +77,11 @@ io::Task<void> stop_and_leave(io::Loop& loop, Server& server, Duties& duties, Fa
   loop.stop();
 }
 
+/// A name means all addresses, as for slurmdbd: on its own host it often resolves to a loopback address.
 /// If both hosts have the same file, DbdAddr is the primary's address.
 std::string listening_address(const conf::SlurmdbdConf& conf) {
-  if (role_of(conf) != Role::backup || conf.dbd_addr.empty()) return conf.dbd_addr;
+  if (!io::is_numeric_address(conf.dbd_addr)) return "";
+  if (role_of(conf) != Role::backup) return conf.dbd_addr;
   return daemon::check_port(conf.dbd_addr, 0) ? conf.dbd_addr : "";
 }
 

@@ -163,6 +163,16 @@ class Addresses(unittest.TestCase):
             job = c.submit()
             wait_for(lambda: "COMPLETED" in c.run("sacct", "-j", job), 60, "the record")
 
+    def test_a_name_as_dbd_addr_means_all_addresses(self):
+        with Member("a", "flurm", dbd="flurm") as c:
+            c.stop("slurmdbd")
+            with open(c.dir + "/etc/slurmdbd.conf", "a") as file:
+                file.write("DbdAddr=localhost\n")
+            c.start("slurmdbd")
+            socket.create_connection(("head", c.dbd_port)).close()
+            job = c.submit()
+            wait_for(lambda: "COMPLETED" in c.run("sacct", "-j", job), 60, "the record")
+
     def test_configless_node_asks_dns(self):
         with (Addressed("SlurmctldHost=head", "SlurmctldParameters=enable_configless") as c,
               socket.socket(type=socket.SOCK_DGRAM) as server):
