@@ -215,8 +215,7 @@ Result<void> migrate(const std::string& verb, const MigrateOptions& options) {
     execl(program.c_str(), program.c_str(), "--check-migration", "-f", file.c_str(), nullptr);
     return fail(Errc::io, "{}: {}", program, std::strerror(errno));
   }
-  if (verb == "roll-back" && options.start.empty())
-    FLURM_TRY_VOID(find_program("slurmctld", "nothing was changed. Specify the command that starts it with --start"));
+  if (verb == "roll-back") FLURM_TRY_VOID(check_slurmctld(options));
   FLURM_TRY(Site site, find_site(""));
   // slurm.conf may name only Slurm's machine.
   if (std::ranges::none_of(site.hosts, [](const std::string& host) { return host.starts_with("127."); }))

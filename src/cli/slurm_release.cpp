@@ -9,10 +9,15 @@
 namespace flurm::cli {
 namespace {
 
+bool is_flurmctld(const std::string& program) {
+  std::error_code error;
+  return std::filesystem::canonical(program, error).filename() == "flurmctld";
+}
+
 /// Empty if the program is missing, or a link to flurmctld, or of an unknown release.
 std::string release_of_program(const std::string& program) {
   std::error_code error;
-  if (std::filesystem::canonical(program, error).filename() == "flurmctld" || error) return "";
+  if (!std::filesystem::exists(program, error) || is_flurmctld(program)) return "";
   const std::string version = exec::try_program(program, {"-V"}, exec::environment_and({})).value_or("");
   for (const std::uint16_t each : wire::kVersions)
     if (version.contains(fmt::format(" {}.", wire::release_name(each)))) return std::string(wire::release_name(each));
@@ -38,6 +43,19 @@ Result<std::string> release_to_write(const MigrateOptions& options, const std::s
                 "with --release",
                 recorded, program, installed);
   return installed;
+}
+
+Result<void> check_slurmctld(const MigrateOptions& options) {
+  const Result<std::string> program =
+      find_program("slurmctld", "nothing was changed. Specify the command that starts it with --start");
+  if (!program && options.start.empty()) return fail(program.error());
+  const bool starts_it = options.start.empty() || (options.start.starts_with("systemctl ") && !options.force);
+  if (program && starts_it && is_flurmctld(*program))
+    return fail(Errc::einval,
+                "nothing was changed: {} is a link to flurmctld. Remove it (the package flurmctld-compat) and install "
+                "Slurm's slurmctld, or specify that program with --start",
+                *program);
+  return {};
 }
 
 }  // namespace flurm::cli
