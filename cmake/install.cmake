@@ -43,6 +43,16 @@ flurm_install_daemon(flurmctld flurmlua flurmlua51)
 flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11 flurmcred flurmhdf5)
 flurm_install_daemon(flurmdbd)
 
+# Slurm's name for a daemon (docs/admin/deployment-tools.md). Only `--component DAEMON-compat` installs it.
+function(flurm_install_compat name slurm_name)
+  install(CODE "set(daemon ${name})\nset(SLURM_NAME ${slurm_name})\nset(sbin \"${CMAKE_INSTALL_SBINDIR}\")
+                include(\"${CMAKE_SOURCE_DIR}/packaging/compat_files.cmake\")" COMPONENT ${name}-compat EXCLUDE_FROM_ALL)
+endfunction()
+
+flurm_install_compat(flurmctld slurmctld)
+flurm_install_compat(flurmnd slurmd)
+flurm_install_compat(flurmdbd slurmdbd)
+
 # The strict sandbox is the default for flurmdbd, and an option for flurmctld (docs/admin/sandbox.md).
 install(FILES packaging/systemd/flurmdbd-strict.conf DESTINATION lib/systemd/system/flurmdbd.service.d RENAME 50-strict.conf
         COMPONENT flurmdbd)

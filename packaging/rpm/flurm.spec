@@ -64,6 +64,33 @@ Requires:       munge, procps-ng
 %description -n flurmdbd
 FLURM's replacement for slurmdbd.
 
+%package -n flurmctld-compat
+Summary:        Workload manager for Slurm's clients: flurmctld as slurmctld
+Requires:       flurmctld >= %{version}
+Provides:       slurm-slurmctld, slurm-slurmctld-ohpc
+Conflicts:      slurm-slurmctld, slurm-slurmctld-ohpc
+
+%description -n flurmctld-compat
+Gives flurmctld the program name, unit name and option files of slurmctld, for deployment tools.
+
+%package -n flurmnd-compat
+Summary:        Workload manager for Slurm's clients: flurmnd as slurmd
+Requires:       flurmnd >= %{version}
+Provides:       slurm-slurmd, slurm-slurmd-ohpc
+Conflicts:      slurm-slurmd, slurm-slurmd-ohpc
+
+%description -n flurmnd-compat
+Gives flurmnd the program name, unit name and option files of slurmd, for deployment tools.
+
+%package -n flurmdbd-compat
+Summary:        Workload manager for Slurm's clients: flurmdbd as slurmdbd
+Requires:       flurmdbd >= %{version}
+Provides:       slurm-slurmdbd, slurm-slurmdbd-ohpc
+Conflicts:      slurm-slurmdbd, slurm-slurmdbd-ohpc
+
+%description -n flurmdbd-compat
+Gives flurmdbd the program name, unit name and option files of slurmdbd, for deployment tools.
+
 # Red Hat's macros, and rpm itself from 4.20, add the debuginfo packages automatically.
 %if %{undefined _enable_debug_packages}
 %debug_package
@@ -87,7 +114,7 @@ ninja -C build/package %{?_smp_mflags} programs
 
 %install
 %{?toolset:. /opt/rh/%{toolset}/enable}
-for component in flurm flurmctld flurmnd flurmdbd; do
+for component in flurm flurmctld flurmnd flurmdbd flurmctld-compat flurmnd-compat flurmdbd-compat; do
   DESTDIR=%{buildroot} cmake --install build/package --component $component
 done
 # Our rules need logrotate 3.21 to coexist with a site's rules for the same files, so they are only examples here.
@@ -96,6 +123,29 @@ mv %{buildroot}/etc/logrotate.d %{buildroot}%{_datadir}/doc/flurm/examples/
 # An installation neither enables nor starts a unit. An upgrade makes a running daemon use the new program.
 %define exit_unless_active() systemctl daemon-reload 2>/dev/null && systemctl --quiet is-active %1.service || exit 0
 %define stop_on_removal() [ "$1" != 0 ] || systemctl disable --now %1.service 2>/dev/null || :
+
+# Once Slurm's names are removed, Slurm's daemon must not start: it cannot read FLURM's state. As in debian/compat.postrm.in.
+%define block_file() /etc/systemd/system/%1.service.d/replaced-by-flurm.conf
+%define block_unit() \
+[ "$1" = 0 ] || exit 0 \
+block=%{block_file %1} \
+mkdir -p "$(dirname $block)" \
+cat >$block <<END \
+[Service] \
+ExecCondition=/bin/sh -c 'echo "Not started: %2 replaced %1. After a rollback, remove $block"; exit 1' \
+END\
+echo "Slurm's %1.service will not start until you remove $block." >&2 \
+for file in /etc/sysconfig/%1 /etc/default/%1; do \
+  if grep -qs '^[[:space:]]*[A-Za-z_]' $file; then \
+    echo "%2 no longer reads $file. Copy its settings to /etc/flurm/flurm.env before the next start." >&2 \
+  fi \
+done \
+systemctl daemon-reload 2>/dev/null || :
+%define unblock_unit() \
+rm -f %{block_file %1} \
+[ ! -e /etc/systemd/system/%1.service ] || \
+  echo "/etc/systemd/system/%1.service hides FLURM's alias. Stop that unit, and remove the file." >&2 \
+systemctl daemon-reload 2>/dev/null || :
 
 %posttrans -n flurmctld
 %exit_unless_active flurmctld
@@ -122,6 +172,24 @@ systemctl restart flurmdbd.service || :
 %postun -n flurmdbd
 # flurmdbd writes these before each start; they must not apply to the unit of another version.
 rm -f /run/systemd/system/flurmdbd.service.d/50-strict.conf /run/systemd/system/flurmdbd.service.d/60-exceptions.conf
+
+%posttrans -n flurmctld-compat
+%unblock_unit slurmctld
+
+%postun -n flurmctld-compat
+%block_unit slurmctld flurmctld
+
+%posttrans -n flurmnd-compat
+%unblock_unit slurmd
+
+%postun -n flurmnd-compat
+%block_unit slurmd flurmnd
+
+%posttrans -n flurmdbd-compat
+%unblock_unit slurmdbd
+
+%postun -n flurmdbd-compat
+%block_unit slurmdbd flurmdbd
 
 %files
 %license LICENSE
@@ -157,5 +225,22 @@ rm -f /run/systemd/system/flurmdbd.service.d/50-strict.conf /run/systemd/system/
 %license LICENSE
 %{_sbindir}/flurmdbd
 %{units}/flurmdbd.service
-%{units}/flurmdbd.service.d
+%dir %{units}/flurmdbd.service.d
+%{units}/flurmdbd.service.d/40-basic.conf
+%{units}/flurmdbd.service.d/50-strict.conf
 %{_mandir}/man8/flurmdbd.8*
+
+%files -n flurmctld-compat
+%{_sbindir}/slurmctld
+%{units}/slurmctld.service
+%{units}/flurmctld.service.d
+
+%files -n flurmnd-compat
+%{_sbindir}/slurmd
+%{units}/slurmd.service
+%{units}/flurmnd.service.d
+
+%files -n flurmdbd-compat
+%{_sbindir}/slurmdbd
+%{units}/slurmdbd.service
+%{units}/flurmdbd.service.d/30-compat.conf

@@ -31,7 +31,7 @@ class Packages(unittest.TestCase):
         print(tool("debian-build", CODENAME, "lintian", "--allow-root", "--fail-on", "error", *self.packages))
 
     def test_programs_are_hardened_and_optimized_and_have_debug_symbols(self):
-        programs = glob.glob(self.root + "/usr/*bin/*")
+        programs = [path for path in glob.glob(self.root + "/usr/*bin/*") if not os.path.islink(path)]
         self.assertCountEqual(map(os.path.basename, programs), PROGRAMS)
         for program in programs:
             with self.subTest(os.path.basename(program)):
