@@ -235,6 +235,7 @@ wait_for '[ "$(journalctl -u slurmctld | grep -c "Not started: flurmctld replace
 inactive slurmctld
 [ -z "$(ls -A /var/lib/slurm/slurmctld)" ]
 
+rm -f /run/slurmctld.pid
 apt-get remove -qy slurmctld
 add $(ours flurmctld flurmctld-compat)
 systemctl start slurmctld
