@@ -24,27 +24,30 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = pathlib.Path(os.environ.get("FLURM_BIN") or ROOT / "build/release/bin").resolve()
 TOOL = runpy.run_path(str(ROOT / "tools/support_table.py"))
 SKIPPED = 77
-# The rows of tests/suite.txt, without their variants.
-SUITE = {words[0]: words[3:] for line in (ROOT / "tests/suite.txt").read_text().splitlines()
-         if len(words := line.split()) >= 3 and not line.startswith("#")}
+SUITE = [line.split() for line in (ROOT / "tests/suite.txt").read_text().splitlines() if line.startswith("test_")]
 
 
-def command_of(test):
+def variants_of(test):
+    """The options of each row that tests/suite.txt has for the test's file."""
+    return [tuple(words[3:]) for words in SUITE if words[0].partition(":")[0] == test.split()[0]] or [()]
+
+
+def command_of(test, variant):
     """The command that runs "FILE CASE", and its environment."""
     file, case = test.split()
     if file.endswith(".cpp"):
         path = next(each for each in ROOT.glob(f"src/**/{file}") if re.search(rf"\b{case}\)", each.read_text()))
         return [BIN.parent / "tests" / f"{path.relative_to(ROOT).parts[2]}_test", f"--gtest_filter=*.{case}"], {}
     path = next(each for each in ROOT.glob(f"tests/**/{file}") if ":" in case or f" {case}(" in each.read_text())
-    env = dict(word.split("=", 1) for word in SUITE.get(file, ()) if re.match("[A-Z_]+=", word))
+    env = dict(word.split("=", 1) for word in variant if re.match("[A-Z_]+=", word))
     if ":" in case:
         return [ROOT / "tests/sandbox.py", path], {"FLURM_SCENARIOS": f"^{case}$"}
     return [ROOT / "tests/sandbox.py", path, "-f", *(["-k", f"*.{case}"] if case.startswith("test") else [case])], env
 
 
-def status_of(test, dropped):
+def status_of(test, variant, dropped):
     """Runs the test with programs that ignore the row `dropped`."""
-    command, env = command_of(test)
+    command, env = command_of(test, variant)
     with tempfile.TemporaryDirectory(prefix="dropping-", dir=BIN.parent) as build:
         os.chmod(build, 0o755)
         programs = pathlib.Path(build, "bin")
@@ -54,7 +57,7 @@ def status_of(test, dropped):
         (programs / "dropped-setting").write_text(dropped)
         os.symlink(BIN.parent / "tests", build + "/tests")
         env = {**os.environ, **env, "FLURM_BIN": str(programs), "FLURM_DROPPED_SETTING": dropped}
-        if "lock=cgroups" in SUITE.get(test.split()[0], ()):
+        if "lock=cgroups" in variant:
             command = ["flock", "-o", "/run/lock/flurm-scenario-cgroups", *command]
         return subprocess.run(command, env=env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).returncode
 
@@ -64,9 +67,13 @@ def name_of(row):
 
 
 def prove(row, baseline):
-    if (status := baseline(row.detail)) != 0:
-        return "skipped" if status == SKIPPED else "fails anyway"
-    return "proved" if status_of(row.detail, name_of(row)) not in (0, SKIPPED) else "unnoticed"
+    """With the first variant that does not skip the test."""
+    for variant in variants_of(row.detail):
+        if (status := baseline(row.detail, variant)) == 0:
+            return "proved" if status_of(row.detail, variant, name_of(row)) not in (0, SKIPPED) else "unnoticed"
+        if status != SKIPPED:
+            return "fails anyway"
+    return "skipped"
 
 
 def main():
@@ -81,7 +88,7 @@ def main():
     if options.sample:
         print("seed", options.seed, flush=True)
         rows = random.Random(options.seed).sample(rows, min(options.sample, len(rows)))
-    baseline = functools.cache(lambda test: status_of(test, ""))
+    baseline = functools.cache(lambda test, variant: status_of(test, variant, ""))
     counts = collections.Counter()
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         results = {pool.submit(prove, row, baseline): row for row in rows}

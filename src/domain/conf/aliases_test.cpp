@@ -23,6 +23,17 @@ TEST(Aliases, debug_flags) {
         << alias;
 }
 
+TEST(Aliases, numbers_for_enforcement) {
+  for (const auto& [alias, name] : {std::pair<std::string, std::string>{"1", "associations"}, {"2", "limits"}})
+    EXPECT_EQ(slurm_conf_with("AccountingStorageEnforce=" + alias).accounting_storage_enforce,
+              slurm_conf_with("AccountingStorageEnforce=" + name).accounting_storage_enforce);
+}
+
+TEST(Aliases, any_node_state) {
+  EXPECT_EQ(slurm_conf_with("HealthCheckNodeState=IDLE,ANY,CYCLE").health_check_node_state,
+            slurm_conf_with("HealthCheckNodeState=CYCLE").health_check_node_state);
+}
+
 TEST(Aliases, interconnect) {
   const Config config = slurm_conf_with(
       "AcctGatherProfileType=acct_gather_profile/hdf5\nAcctGatherInfinibandType=acct_gather_infiniband/ofed");

@@ -58,7 +58,7 @@ class Conf(AsSlurmdbd):
 
     @unittest.skipIf(ORACLE, "ours")
     def test_scripts_are_their_owners(self):
-        with Accounted(1, extra="AccountingStoreFlags=job_script\n") as c:
+        with Accounted(1, extra="AccountingStoreFlags=job_script\n", ours=True) as c:
             c.sacctmgr("add", "account", "lab")
             c.sacctmgr("add", "user", "daemon,games", "account=lab")
             job = c.submit("-A", "lab", "--wrap", "true # secret", user="daemon")

@@ -163,6 +163,23 @@ class Addresses(unittest.TestCase):
             job = c.submit()
             wait_for(lambda: "COMPLETED" in c.run("sacct", "-j", job), 60, "the record")
 
+    def test_accounting_on_its_own_address_with_its_own_munged(self):
+        with Member("a", "flurm", dbd="flurm") as c:
+            for name in "slurmctld", "slurmdbd":
+                c.stop(name)
+            other = c.dir + "/munge/other"
+            pathlib.Path(other + "-key").touch(0o600)
+            pathlib.Path(other + "-key").write_bytes(os.urandom(128))
+            c.run("munged", "--force", "--origin=127.0.0.1", "--socket=" + other,
+                  *(f"--{name}-file={other}-{name}" for name in ("key", "pid", "log", "seed")))
+            c.run("sed", "-i", f"/^AuthInfo/cAuthInfo=socket={other}\\nDbdAddr=127.0.0.7", c.dir + "/etc/slurmdbd.conf")
+            c.run("sed", "-i", "-e", "/^AccountingStoragePass/cAccountingStoragePass=" + other,
+                  "-e", "/^AccountingStorageHost/cAccountingStorageHost=127.0.0.7", c.conf)
+            for name in "slurmdbd", "slurmctld":
+                c.start(name)
+            job = c.submit()
+            wait_for(lambda: "COMPLETED" in c.run("sacct", "-j", job), 30, "the record")
+
     def test_a_name_as_dbd_addr_means_all_addresses(self):
         with Member("a", "flurm", dbd="flurm") as c:
             c.stop("slurmdbd")

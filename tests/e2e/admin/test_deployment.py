@@ -31,17 +31,21 @@ class Deployment(unittest.TestCase):
             c.wait_text("out", "conf-cache", 60)
 
     def test_power_save_window(self):
-        later, earlier = (time.strftime("%H:%M", time.localtime(time.time() + hours * 3600)) for hours in (2, -2))
+        def between(*minutes):
+            return window.format(*(time.strftime("%H:%M", time.localtime(time.time() + each * 60)) for each in minutes))
+
         window = "PowerSaveBeginTime={}\nPowerSaveEndTime={}\n"
         with Configured("SuspendProgram={etc}/suspend", "ResumeProgram=/bin/true", "SuspendTime=1", "SuspendTimeout=3",
-                        scripts={"suspend": "echo $1 >>suspended"}, nodes=2,
-                        flurm_extra=window.format(later, earlier)) as c:
-            c.run("scontrol", "update", "node=n2", "state=power_down")
-            wait_for(lambda: "POWERED_DOWN" in c.node("n2")["State"], 60, "SuspendTimeout")
-            self.assertEqual(c.words("suspended"), ["n2"])
-            c.stop("slurmctld")
-            c.run("tee", "-a", c.dir + "/etc/flurm.conf", stdin=window.format(earlier, later))
-            c.start("slurmctld")
+                        scripts={"suspend": "echo $1 >>suspended"}, nodes=3,
+                        flurm_extra=between(20, 30)) as c:
+            for node, next_window in ("n2", between(-30, -20)), ("n3", between(-20, 20)):
+                c.run("scontrol", "update", "node=" + node, "state=power_down")
+                wait_for(lambda: "POWERED_DOWN" in c.node(node)["State"], 60, "SuspendTimeout")
+                self.assertEqual(c.words("suspended")[-1], node)
+                self.assertNotIn("POWER", c.node("n1")["State"])
+                c.stop("slurmctld")
+                c.run("tee", "-a", c.dir + "/etc/flurm.conf", stdin=next_window)
+                c.start("slurmctld")
             c.wait_text("suspended", "n1", 60)
             for value in "24:00", "7", "7:60", "-1:00":
                 c.run("tee", "flurm.conf", stdin=window.format(value, "6:00"))

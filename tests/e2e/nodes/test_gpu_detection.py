@@ -71,7 +71,9 @@ class Detection(unittest.TestCase):
                               (lambda: covered("/proc/driver", NVIDIA), "nvidia_a100-sxm4-80gb"),
                               (lambda: Driver("nvml"), "tesla_v100-sxm2-16gb")):
             self.enterContext(source())
-            self.assertEqual(self.detected("AutoDetect=full")[0][0], first)
+            found = self.detected("AutoDetect=full")
+            self.assertEqual(found[0][0], first)
+        self.assertEqual(self.detected("AutoDetect=full", gres=f"gpu:{first}:1"), found[:1])  # not a dynamic node
 
     def test_mig_profiles_of_an_h200(self):
         minors = "".join(f"gpu0/gi{i}/access {i}0\ngpu0/gi{i}/ci0/access {i}1\n" for i in (1, 2, 3))

@@ -26,6 +26,21 @@ class SlurmdTimeout(unittest.TestCase):
             self.assertNotIn("node.down", c.log("slurmctld"))
 
 
+class DefaultBinding(unittest.TestCase):
+    """One task with two cores, each on its own socket."""
+
+    def cpus(self, line, *options):
+        with Configured("TaskPlugin=task/affinity", line, cpus=2) as c:
+            return int(c.run("salloc", "-Q", "-n2", *options, "srun", "-n1", "nproc"))
+
+    def test_of_a_partition(self):
+        self.assertEqual(self.cpus("PartitionName=p Nodes=ALL", "-pp"), 2)
+        self.assertEqual(self.cpus("PartitionName=p Nodes=ALL CpuBind=core", "-pp"), 1)
+
+    def test_autobind(self):
+        self.assertEqual(self.cpus("TaskPluginParam=Autobind=cores"), 1)
+
+
 class HealthChecks(unittest.TestCase):
     def site(self, *lines, script=NOTE, **options):
         return self.enterContext(

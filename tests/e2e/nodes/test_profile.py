@@ -27,6 +27,7 @@ class Database(http.server.BaseHTTPRequestHandler):
 
 class ProfiledCluster(Cluster):
     tls = None
+    default = "none"
 
     def up(self):
         self.database = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Database)
@@ -38,7 +39,7 @@ class ProfiledCluster(Cluster):
         with open(self.dir + "/etc/acct_gather.conf", "w") as file:
             file.write(f"ProfileInfluxDBHost={'https' if self.tls else 'http'}://127.0.0.1:{self.database.server_port}\n"
                        "ProfileInfluxDBDatabase=slurm\nProfileInfluxDBRTPolicy=autogen\n"
-                       "ProfileInfluxDBUser=writer\nProfileInfluxDBPass=secret\nProfileInfluxDBDefault=none\n")
+                       f"ProfileInfluxDBUser=writer\nProfileInfluxDBPass=secret\nProfileInfluxDBDefault={self.default}\n")
         return super().up()
 
     def __exit__(self, *exception):
@@ -101,6 +102,13 @@ class Profile(ClusterTest):
             self.assertEqual(c.database.requests, [])
             os.link(certificate, trusted)
             c.run("srun", "--profile=task", "sleep", "1.5")
+            wait_for(lambda: c.database.requests, 20, "samples")
+
+    def test_a_default_for_all_jobs(self):
+        cluster = ProfiledCluster(1, self.extra)
+        cluster.default = "task"
+        with cluster as c:
+            c.run("srun", "sleep", "1.5")
             wait_for(lambda: c.database.requests, 20, "samples")
 
     def test_none_where_nobody_asks(self):

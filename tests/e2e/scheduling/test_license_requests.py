@@ -81,7 +81,7 @@ class Requests(unittest.TestCase):
         for name, server in ("b", "x"), ("twice", "x"), ("twice", "y"), ("cad", "x"):
             self.site.sacctmgr("add", "resource", name, "server=" + server, "count=4", "cluster=site", "allowed=100")
         wait_for(lambda: "cad@x" in self.site.run("scontrol", "show", "licenses"), 30, "the update")
-        self.assertEqual(re.split("[,;]", self.held_by(self.submit("cad:2,b:1"))), ["cad@x:2", "b:1"])
+        self.assertEqual(re.split("[,;]", self.held_by(self.submit("cad:2,b:1"))), ["b:1", "cad@x:2"])
         for asked, shown in ("cad", "cad@x:1"), ("b", "b:1"), ("cad@x", "cad@x"), ("cad@x,b", "cad@x:1;b:1"):
             job = self.site.submit("-H", "-L", asked, "--wrap=true")
             self.assertEqual(self.site.run("squeue", "-h", "-o%W", "-j", job).strip(), shown)
