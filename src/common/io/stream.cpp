@@ -345,7 +345,9 @@ std::string Stream::peer_host() const {
 std::optional<PeerCredentials> Stream::peer_credentials() const {
   ucred cred{};
   socklen_t size = sizeof cred;
-  if (!is_open() || getsockopt(impl_->fd, SOL_SOCKET, SO_PEERCRED, &cred, &size) != 0 || cred.pid == 0) {
+  // A socket without credentials gives uid -1. The pid is 0 also for a peer in another PID namespace.
+  if (!is_open() || getsockopt(impl_->fd, SOL_SOCKET, SO_PEERCRED, &cred, &size) != 0 ||
+      cred.uid == static_cast<uid_t>(-1)) {
     return std::nullopt;
   }
   return PeerCredentials{cred.pid, cred.uid, cred.gid};
