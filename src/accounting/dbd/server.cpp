@@ -219,7 +219,8 @@ io::Task<void> Server::serve(Place at) {
   auto greeting = greet(at);
   Result<void> greeted = co_await greeting;
   if (!greeted) {
-    log(greeted.error().code == Errc::in_standby_mode ? Level::verbose : Level::error, "dbd.refuse",
+    const bool is_probe = greeted.error().code == Errc::closed && !at->busy && !at->session && at->buffer.empty();
+    log(is_probe || greeted.error().code == Errc::in_standby_mode ? Level::verbose : Level::error, "dbd.refuse",
         {{"peer", at->stream.peer()}, {"error", greeted.error().text}});
   } else {
     auto serving = serve_requests(at);
