@@ -1,5 +1,5 @@
 # A Slurm of one node, and FLURM as its shadow.
-# Untried with a Docker engine: tests run these commands at these addresses in namespaces (docs/development/migration-tests.md).
+# Tested with podman, not with Docker's engine (docs/development/migration-tests.md).
 x-service: &service
   init: true
   environment: {SLURM_CONF: /config/slurm-migration.conf}
