@@ -29,9 +29,9 @@ listen slurm_controllers
 """
 
 
-def services_of(name):
+def services_of(name, top=TOP):
     """As Compose understands the file. Debian's Python has the reader of YAML."""
-    text = subprocess.check_output(["docker-compose", "-f", TOP / f"docker/docker-compose.{name}.yml", "config"])
+    text = subprocess.check_output(["docker-compose", "-f", top / f"docker/docker-compose.{name}.yml", "config"])
     convert = "import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)"
     return json.loads(subprocess.check_output(["/usr/bin/python3", "-c", convert], input=text))["services"]
 
