@@ -80,6 +80,10 @@ class Communication(unittest.TestCase):
             for daemon, values in ("slurmctld", (31, 7, 3)), ("slurmdbd", (32, 8, 4)):
                 wait_for(lambda: keepalive_of(c.pid(daemon), c.dbd_port) == {values}, 30, f"{values} in {daemon}")
 
+    def test_keepalive_time_as_a_parameter(self):
+        with WithAccounting("CommunicationParameters=keepalivetime=33") as c:
+            wait_for(lambda: {each[0] for each in keepalive_of(c.pid("slurmctld"), c.dbd_port)} == {33}, 30, "the time")
+
     def test_host_unreach_retry_count(self):
         subprocess.run(["ip", "route", "add", "unreachable", "192.0.2.7"], check=True)
         with Configured("CommunicationParameters=host_unreach_retry_count=1000", "MessageTimeout=90",

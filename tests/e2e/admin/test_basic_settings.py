@@ -75,6 +75,14 @@ class Jobs(unittest.TestCase):
         with Configured("AccountingStorageEnforce=associations", accounting=True) as c:
             self.assertIn("Invalid account", c.refused("sbatch", "--wrap=true", user="daemon"))
 
+    def test_what_accounting_stores(self):
+        with Configured("AccountingStoreFlags=job_comment,job_script,job_env", accounting=True) as c:
+            job = c.submit("--comment=remark", "--wrap=true # in the script", env={"IN_THE": "environment"})
+            wait_for(lambda: "COMPLETED" in c.run("sacct", "-Xj", job), 30, "the record")
+            self.assertIn("remark", c.run("sacct", "-j", job, "-oComment"))
+            self.assertIn("in the script", c.run("sacct", "-j", job, "--batch-script"))
+            self.assertIn("IN_THE=environment", c.run("sacct", "-j", job, "--env-vars"))
+
     def test_track_wckey(self):
         with Configured("TrackWCKey=yes", accounting=True) as c:
             c.sacctmgr("add", "user", "root", "defaultwckey=blue")

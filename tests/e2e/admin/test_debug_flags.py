@@ -14,7 +14,8 @@ CONTROLLER = {
     "Dependency": "trace.dependency", "Hetjob": "trace.component", "License": "trace.licenses", "Network": "rpc.frame",
     "NetworkRaw": "rpc.raw", "NodeFeatures": "trace.features", "Priority": "trace.priority", "Protocol": "rpc.handled",
     "Reservation": "trace.reservation", "Script": "script.ended", "SelectType": "trace.share", "Steps": "step.created",
-    "TraceJobs": "trace.job", "Triggers": "trace.trigger", "Data": "log.flag_logs_nothing"}
+    "TraceJobs": "trace.job", "Trigger": "trace.trigger", "Data": "log.flag_logs_nothing",
+    "AuditRPCs": "rpc.request"}
 NODE = {"Cgroup": "noded.cgroup", "CPU_Bind": "noded.cpu_bind", "JobAccountGather": "noded.usage", "MPI": "noded.mpi"}
 ACCOUNTING = {"DB_Job": "db.job", "DB_Step": "db.step", "DB_Query": "db.query", "AuditRPCs": "rpc.request",
               "NoSuch": "log.unknown_flag"}

@@ -82,10 +82,12 @@ class Registration(unittest.TestCase):
             self.assertEqual(self.c.state(job), "RUNNING")
 
     def test_different_configuration(self):
-        for flag, name in ("+NO_CONF_HASH", "x1"), ("-NO_CONF_HASH", "x2"):
-            self.c.run("scontrol", "setdebugflags", flag)
+        with open(self.c.conf, "a") as file:
+            file.write("DebugFlags=NO_CONF_HASH\n")
+        for command, name in ("reconfigure", "x1"), ("setdebugflags -NO_CONF_HASH", "x2"):
+            self.c.run("scontrol", *command.split())
             self.register(name, conf_hash=1)
-        self.assertEqual(wait_for(lambda: re.findall(r"config_differs node=(\w+)", self.c.log("flurmctld"))), ["x2"])
+        self.assertEqual(wait_for(lambda: re.findall(r"config_differs node=(x\d)", self.c.log("flurmctld"))), ["x2"])
 
     def test_future_nodes(self):
         def assigned(host, feature="", **hardware):
