@@ -24,6 +24,14 @@ def reasons(told):
     return [each["reason"] for each in told["obstacles"]]
 
 
+class Description(unittest.TestCase):
+    def test_each_operation_has_a_unique_id(self):
+        ids = [operation.get("operationId", "") for path in OPENAPI["paths"].values() for operation in path.values()]
+        for each in ids:
+            self.assertRegex(each, "^[a-z][A-Za-z]+$")  # generators make it the name of a function
+        self.assertCountEqual(ids, set(ids))
+
+
 @ours_only
 class OpenCluster(unittest.TestCase):
     @classmethod
