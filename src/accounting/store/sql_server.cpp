@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/log.hpp"
 #include "fmt/format.h"
@@ -59,7 +61,9 @@ bool is_about_values(const std::exception& error) {
   return std::ranges::any_of(kWords, [&](std::string_view words) { return said.contains(words); });
 }
 
-/// A value for a connection string, whatever it holds.
+using Login = std::vector<std::pair<std::string_view, std::string>>;
+
+/// A value for a connection string of MariaDB, whatever it holds.
 std::string quoted(const std::string& value) {
   std::string out = "'";
   for (char c : value) {
@@ -69,13 +73,29 @@ std::string quoted(const std::string& value) {
   return out + "'";
 }
 
+std::string mysql_login(const Login& login) {
+  std::string out;
+  for (const auto& [key, value] : login) out += fmt::format("{}={} ", key, quoted(value));
+  return out + "charset='utf8mb4'";
+}
+
+/// SOCI parses libpq's other format itself: 4.0 drops spaces, and 4.1 knows no escapes. Both leave a URI unchanged.
+std::string postgresql_login(const Login& login) {
+  std::string out = "postgresql:///?";
+  for (const auto& [key, value] : login) {
+    out += fmt::format("{}{}=", out.ends_with('?') ? "" : "&", key);
+    for (const char c : value) out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return out;
+}
+
 /// "unix:PATH" is the socket of MariaDB, or the directory of PostgreSQL's.
-std::string server_address(const Place& place) {
+Login server_address(const Place& place) {
   constexpr std::string_view kUnix = "unix:";
   const bool is_socket = place.host.starts_with(kUnix);
-  const std::string host = quoted(place.host.substr(is_socket ? kUnix.size() : 0));
-  if (is_socket && place.kind == Place::Kind::mysql) return "unix_socket=" + host;
-  return fmt::format("host={} port={}", host, place.port_in_use());
+  const std::string host = place.host.substr(is_socket ? kUnix.size() : 0);
+  if (is_socket && place.kind == Place::Kind::mysql) return {{"unix_socket", host}};
+  return {{"host", host}, {"port", std::to_string(place.port_in_use())}};
 }
 
 class SociServer final : public SqlServer {
@@ -83,19 +103,18 @@ class SociServer final : public SqlServer {
   /// SOCI loads each backend from a shared library of its own, on first use.
   SociServer(const Place& place, bool is_backup) : is_backup_(is_backup), uses_backup_(place.uses_backup) {
     const bool is_mysql = place.kind == Place::Kind::mysql;
-    std::string login = fmt::format("user={} password={} {} connect_timeout={}", quoted(place.user),
-                                    quoted(place.fetch_password ? place.fetch_password(place) : place.password),
-                                    server_address(place), kServerTimeout.count());
+    Login login = server_address(place);
+    login.emplace_back("user", place.user);
+    login.emplace_back("password", place.fetch_password ? place.fetch_password(place) : place.password);
+    login.emplace_back("connect_timeout", std::to_string(kServerTimeout.count()));
+    if (!place.name.empty()) login.emplace_back(is_mysql ? "db" : "dbname", place.name);
     if (!place.ca_file.empty()) {
-      login += (is_mysql ? " sslca=" : " sslmode=verify-ca sslrootcert=") + quoted(place.ca_file);
-      if (!place.certificate_file.empty()) login += " sslcert=" + quoted(place.certificate_file);
-      if (!place.key_file.empty()) login += " sslkey=" + quoted(place.key_file);
+      if (!is_mysql) login.emplace_back("sslmode", "verify-ca");
+      login.emplace_back(is_mysql ? "sslca" : "sslrootcert", place.ca_file);
+      if (!place.certificate_file.empty()) login.emplace_back("sslcert", place.certificate_file);
+      if (!place.key_file.empty()) login.emplace_back("sslkey", place.key_file);
     }
-    if (is_mysql)
-      session_.open(
-          "mysql", fmt::format("{} {} charset='utf8mb4'", place.name.empty() ? "" : "db=" + quoted(place.name), login));
-    else
-      session_.open("postgresql", fmt::format("dbname={} {}", quoted(place.name), login));
+    session_.open(is_mysql ? "mysql" : "postgresql", is_mysql ? mysql_login(login) : postgresql_login(login));
     detect_dead_peers(place.port_in_use());
     if (is_mysql && !place.ca_file.empty()) require_encryption();
   }

@@ -8,7 +8,7 @@ import unittest
 from contextlib import closing
 
 from harness import runner
-from harness.accounted import Accounted, MariaDb
+from harness.accounted import Accounted, MariaDb, PostgreSql
 from harness.cluster import wait_for
 
 USER = "daemon"
@@ -165,6 +165,23 @@ class Database(unittest.TestCase):
         server.run()
         self.assertIn("Access denied", connect(""))
         self.assertIn("The database is empty", connect(tls))
+
+    def test_a_password_of_postgresql_with_special_characters(self):
+        c = Site("")
+        self.addCleanup(c.__exit__)
+        server = PostgreSql(c.folder + "/server")
+        self.addCleanup(server.stop)
+        server.start()
+        password = "it's  a \\ \"b\" =&%41é"
+        server.as_postgres("psql", "-h", "127.0.0.1", "-p", str(server.port), "-U", "slurm", "acct", "-c",
+                           f"alter user slurm password $${password}$$")
+        script, conf = pathlib.Path(c.folder, "pass"), pathlib.Path(c.folder, "server.conf")
+        script.write_text(f"#!/bin/sh\ncat <<'END'\n{password}\nEND\n")
+        script.chmod(0o700)
+        conf.write_text(f"StorageType=accounting_storage/pgsql\nStorageHost=127.0.0.1\nStoragePort={server.port}\n"
+                        f"StorageUser=slurm\nStorageLoc=acct\nStoragePassScript={script}\n")
+        done = c.try_run(c.bin + "/flurmdbd", "-f", str(conf), "-u")
+        self.assertIn("The database is empty", done.stdout + done.stderr)
 
 
 if __name__ == "__main__":
