@@ -176,7 +176,11 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.gres_types = c.gres_plugins;
   s.resources = c.resources;
   s.counted_gres = counted_gres(c.accounting_storage_tres);
-  if (c.switch_type == "switch/nvidia_imex") s.imex_channels = c.switch_param.imex_channel_count;
+  if (c.switch_type == "switch/nvidia_imex") {
+    constexpr std::uint32_t kChannelsOfDriver = 2048;  // by default; it counts channel 0, which no job gets
+    const std::uint32_t count = c.switch_param.imex_channel_count;
+    s.imex_channels = count == kChannelsOfDriver ? count - 1 : count;
+  }
   s.requeue_wait_s = requeue_wait_s(c.authinfo, c.sched_params.requeue_delay);
   s.controller_prolog = !c.prolog_slurmctld.empty();
   s.topology_optional = c.topology_param.optional;

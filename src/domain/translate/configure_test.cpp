@@ -171,6 +171,12 @@ TEST(Configured, a_preempted_job_gets_its_own_signal) {
   }
 }
 
+TEST(Configured, the_default_imex_channels_exist_in_the_driver) {
+  const std::string imex = "\nSwitchType=switch/nvidia_imex";
+  EXPECT_EQ(ConfiguredWorld(imex).state.settings.imex_channels, 2047U);
+  EXPECT_EQ(ConfiguredWorld(imex + "\nSwitchParameters=imex_channel_count=4000").state.settings.imex_channels, 4000U);
+}
+
 TEST(Configured, batch_start_timeout) {
   ConfiguredWorld w("\nBatchStartTimeout=90");
   const JobId id = w.running();

@@ -5,7 +5,7 @@ import pathlib
 import unittest
 
 from harness.cluster import wait_for
-from harness.devices import private_dev
+from harness.devices import covered, private_dev
 from harness.side_by_side import SideBySide, only_flurm, site_of_variant
 from harness.slurm_site import main
 
@@ -37,6 +37,15 @@ class Imex(unittest.TestCase):
             self.assertEqual(site.run("ls", CHANNELS), "")
             site.run("scancel", "-u", "root")  # these steps have left the site's mount namespace
             wait_for(lambda: not site.squeue("%i"), 60, "an empty queue")
+
+    @unittest.skipIf(os.environ.get("FLURM_DAEMONS") in ("slurm", "slurmd"), "slurmd gives no warning")
+    def test_a_channel_that_the_driver_lacks(self):
+        with covered("/proc/driver", {"nvidia/params": "ResmanDebugLevel: 0\nImexChannelCount: 2\n"}), \
+                site_of_variant(nodes=1, extra=SETTINGS) as site:
+            self.assertEqual(site.try_run("srun", "-Q", "true").stderr, "")
+            wait_for(lambda: not site.squeue("%i"), 60, "an empty queue")
+            site.run("salloc", "--no-shell")
+            self.assertIn("the driver has no IMEX channel 2", site.try_run("srun", "true").stderr)
 
     def add_channel_of_host(self):
         os.makedirs(CHANNELS, exist_ok=True)

@@ -106,12 +106,26 @@ std::optional<std::uint32_t> imex_major(const conf::Config& config) {
   return std::nullopt;
 }
 
+/// NVreg_ImexChannelCount. Unset if the driver does not show it.
+std::optional<std::uint32_t> imex_channels_of_driver() {
+  constexpr std::string_view kKey = "ImexChannelCount:";
+  std::ifstream parameters("/proc/driver/nvidia/params");
+  for (std::string line; std::getline(parameters, line);)
+    if (std::uint32_t count = 0; line.starts_with(kKey) && std::istringstream(line.substr(kKey.size())) >> count)
+      return count;
+  return std::nullopt;
+}
+
 void plan_imex_channel(exec::StepLaunch& plan, const wire::Cred& cred, const NodeSetup& setup) {
   const auto major = imex_major(setup.config);
   if (!major) return;
   for (const wire::ImexChannel& channel : cred.imex_channels)
     if (channel.nodes.empty() || HostSet::parse(channel.nodes).value_or(HostSet()).contains(setup.facts.node_name)) {
       plan.imex_channel = {.major = *major, .minor = channel.id};
+      if (const auto count = imex_channels_of_driver(); count && channel.id >= *count)
+        add_opening(plan, fmt::format("flurmstepd: warning: the driver has no IMEX channel {}; imex_channel_count must "
+                                      "be less than its NVreg_ImexChannelCount of {}",
+                                      channel.id, *count));
       return;
     }
   plan.imex_channel = {.major = *major, .minor = 0};  // none, and none of the host's
