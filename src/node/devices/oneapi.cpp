@@ -2,6 +2,7 @@
 // zes_api.h.
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 
 #include "devices/driver.hpp"
 #include "devices/vendor_library.hpp"
@@ -12,10 +13,16 @@ namespace {
 class OneApi final : public Driver {
  public:
   Result<void> open() override {
-    setenv("ZES_ENABLE_SYSMAN", "1", 1);
+    unsetenv("ZES_ENABLE_SYSMAN");
     setenv("ZE_FLAT_DEVICE_HIERARCHY", "COMPOSITE", 1);  // cards, not tiles
     setenv("ZE_ENABLE_PCI_ID_DEVICE_ORDER", "1", 1);
     FLURM_TRY_VOID(library_.load({"libze_loader.so.1"}));
+    // Runtimes without zesInit take a core handle for Sysman's. That needs i915, and ends with Ponte Vecchio.
+    if (library_.succeeds("zesInit", std::uint32_t{0}))
+      for (Handle driver : list<Handle>("zesDriverGet"))
+        for (Handle device : list<Handle>("zesDeviceGet", driver))
+          sysman_[pci_address("zesDevicePciGetProperties", kSysmanPci, device)] = device;
+    if (sysman_.empty()) setenv("ZES_ENABLE_SYSMAN", "1", 1);
     FLURM_TRY_VOID(check(library_.call("zeInit", std::uint32_t{0})));
     for (Handle driver : list<Handle>("zeDriverGet"))
       for (Handle device : list<Handle>("zeDeviceGet", driver)) add_gpu(device);
@@ -52,6 +59,7 @@ class OneApi final : public Driver {
  private:
   using Handle = void*;
   static constexpr int kGpuDevice = 1, kGraphics = 0, kMemory = 1;
+  static constexpr int kSysmanPci = 0x2, kCorePci = 0x10008;  // types of PciProperties
 
   struct DeviceProperties {
     int structure = 0x3;
@@ -66,12 +74,12 @@ class OneApi final : public Driver {
     char name[256];
   };
   struct PciProperties {
-    int structure = 0x2;
+    int structure;
     void* next;
     std::uint32_t domain, bus, device, function;
     std::int32_t generation, width;
     std::int64_t bandwidth;
-    std::uint8_t has_counters[3];
+    std::uint8_t has_counters[3];  // only in Sysman's
   };
   struct DomainProperties {
     int structure = 0x9;
@@ -83,7 +91,7 @@ class OneApi final : public Driver {
     double min, max;
   };
   struct Gpu {
-    Handle handle;
+    Handle sysman;  // null: its clocks cannot be set
     std::string type, file, cpus;
   };
 
@@ -102,14 +110,23 @@ class OneApi final : public Driver {
     return items;
   }
 
+  /// Empty if the call fails.
+  std::string pci_address(const char* function, int structure, Handle device) const {
+    PciProperties pci{};
+    pci.structure = structure;
+    if (!library_.succeeds(function, device, &pci)) return {};
+    return fmt::format("{:04x}:{:02x}:{:02x}.{:x}", pci.domain, pci.bus, pci.device, pci.function);
+  }
+
   void add_gpu(Handle device) {
     DeviceProperties about{};
     if (!library_.succeeds("zeDeviceGetProperties", device, &about) || about.type != kGpuDevice) return;
-    Gpu& gpu = gpus_.emplace_back(Gpu{.handle = device, .type = gpu_type(about.name)});
-    PciProperties pci{};
-    if (!library_.succeeds("zesDevicePciGetProperties", device, &pci)) return;
-    const std::string directory =
-        fmt::format("/sys/bus/pci/devices/{:04x}:{:02x}:{:02x}.{:x}", pci.domain, pci.bus, pci.device, pci.function);
+    Gpu& gpu = gpus_.emplace_back(Gpu{.sysman = sysman_.empty() ? device : nullptr, .type = gpu_type(about.name)});
+    std::string address = pci_address("zeDevicePciGetPropertiesExt", kCorePci, device);
+    if (address.empty() && sysman_.empty()) address = pci_address("zesDevicePciGetProperties", kSysmanPci, device);
+    if (address.empty()) return;
+    if (sysman_.contains(address)) gpu.sysman = sysman_[address];
+    const std::string directory = "/sys/bus/pci/devices/" + address;
     gpu.cpus = first_line(directory + "/local_cpulist");
     for (const std::string& name : list_directory(directory + "/drm"))
       if (name.starts_with("renderD")) gpu.file = "/dev/dri/" + name;
@@ -118,8 +135,8 @@ class OneApi final : public Driver {
   /// The clocks of this type that can be set: one for each tile.
   std::vector<Handle> domains(const std::string& file, int type) const {
     const auto gpu = std::ranges::find(gpus_, file, &Gpu::file);
-    if (gpu == gpus_.end()) return {};
-    std::vector<Handle> all = list<Handle>("zesDeviceEnumFrequencyDomains", gpu->handle);
+    if (gpu == gpus_.end() || gpu->sysman == nullptr) return {};
+    std::vector<Handle> all = list<Handle>("zesDeviceEnumFrequencyDomains", gpu->sysman);
     std::erase_if(all, [&](Handle domain) {
       DomainProperties about{};
       return !library_.succeeds("zesFrequencyGetProperties", domain, &about) || about.type != type ||
@@ -147,6 +164,7 @@ class OneApi final : public Driver {
 
   VendorLibrary library_;
   std::vector<Gpu> gpus_;
+  std::map<std::string, Handle> sysman_;  // by PCI address
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 // devices/rsmi.cpp — AutoDetect=rsmi. Names, numbers and structures are those of AMD's rocm_smi.h.
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "devices/driver.hpp"
 #include "devices/vendor_library.hpp"
@@ -51,12 +52,12 @@ class Rsmi final : public Driver {
 
   Result<exec::DeviceReadings> read() override {
     exec::DeviceReadings out;
-    exec::DeviceReading device;
-    if (is_rocm6_) read_processes(out.processes, device);  // as Slurm, which does not trust earlier versions
+    const auto pids = is_rocm6_ ? list_processes() : std::nullopt;  // as Slurm, which does not trust earlier versions
     for (std::uint32_t i = 0; i < files_.size(); ++i) {
       std::uint64_t power_uw = 0;
       int kind = 0;
-      device.name = files_[i];
+      exec::DeviceReading device{.name = files_[i]};
+      if (pids) read_processes(i, *pids, out.processes, device);
       device.has_energy = library_.succeeds("rsmi_dev_power_get", i, &power_uw, &kind) ||
                           library_.succeeds("rsmi_dev_power_ave_get", i, std::uint32_t{0}, &power_uw);
       device.power_mw = power_uw / 1000;
@@ -118,18 +119,28 @@ class Rsmi final : public Driver {
   }
 
   /// The list has only process IDs.
-  void read_processes(std::vector<exec::GpuProcess>& out, exec::DeviceReading& known) const {
-    constexpr std::uint32_t kProcessesMax = 4096, kNoOccupancy = 0xffffffff;
+  std::optional<std::vector<Process>> list_processes() const {
+    constexpr std::uint32_t kProcessesMax = 4096;
     std::vector<Process> listed(kProcessesMax);
     std::uint32_t count = kProcessesMax;
-    if (!library_.succeeds("rsmi_compute_process_info_get", listed.data(), &count)) return;
+    if (!library_.succeeds("rsmi_compute_process_info_get", listed.data(), &count)) return std::nullopt;
     listed.resize(std::min(count, kProcessesMax));
-    known.has_memory = known.has_utilization = true;
+    return listed;
+  }
+
+  /// The library's sum over all GPUs is wrong for a process whose cgroup denies some of them. For such a GPU this call
+  /// fails, or gives no memory and no occupancy. Some models have no occupancy at all.
+  void read_processes(std::uint32_t gpu, const std::vector<Process>& listed, std::vector<exec::GpuProcess>& out,
+                      exec::DeviceReading& device) const {
+    constexpr std::uint32_t kNoOccupancy = 0xffffffff;
+    device.has_memory = device.has_utilization = true;
     for (const Process& each : listed) {
       Process used{};
-      if (!library_.succeeds("rsmi_compute_process_info_by_pid_get", each.pid, &used)) continue;
-      if (used.occupancy == kNoOccupancy) known.has_utilization = false;
-      out.push_back({.pid = each.pid, .memory_bytes = used.memory_bytes, .utilization = used.occupancy});
+      if (!library_.succeeds("rsmi_compute_process_info_by_device_get", each.pid, gpu, &used)) continue;
+      if (used.occupancy == kNoOccupancy && used.memory_bytes != 0) device.has_utilization = false;
+      const std::uint32_t percent = used.occupancy == kNoOccupancy ? 0 : std::min(used.occupancy, 100U);
+      if (used.memory_bytes != 0 || percent != 0)
+        out.push_back({.pid = each.pid, .memory_bytes = used.memory_bytes, .utilization = percent});
     }
   }
 

@@ -108,6 +108,21 @@ class Sampling(unittest.TestCase):
             self.assertEqual(site.usage(job + ".0", "TRESUsageOutTot")["energy"], "750")
             wait_for(lambda: int(site.usage(job + ".0")["energy"]) >= 750, 60, "energy from power")
 
+    def test_amd_jobs_that_are_confined_to_one_gpu(self):
+        with Driver("rsmi") as gpus, GpuSite("AutoDetect=rsmi", gpus=2, extra=MEASURED) as site:
+            jobs = [site.start_step("--gres=gpu:1") for _ in range(2)]
+            jobs.sort(key=lambda job: "IDX:1" in site.run("scontrol", "-d", "show", "job", job[0]))
+            (idle, (first,)), (busy, (second,)) = jobs
+            for is_rocm_6_0, memory in ((0, 800), (1, 900)):
+                gpus.set("rocm_6_0", 0, is_rocm_6_0)
+                gpus.use(0, first, 0, memory)
+                gpus.use(1, second, 50, memory)
+                wait_use(site, idle + ".0", (0, memory))
+                wait_use(site, busy + ".0", (50, memory))
+            gpus.set("no_utilization", 0, 1)
+            wait_use(site, idle + ".0", (None, 900))
+            self.assertEqual(gpu_use(site, busy + ".0"), (50, 900))
+
     def test_idle_gpus_are_reported(self):
         for driver, count in (("nvml", 4), ("rsmi", 2)):
             with self.subTest(driver), Driver(driver) as gpus, GpuSite(

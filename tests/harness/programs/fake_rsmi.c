@@ -4,7 +4,7 @@
 
 #include "fake_device.h"
 
-enum { NOT_SUPPORTED = 2, NOT_FOUND = 10, SYSTEM_CLOCK = 0, MEMORY_CLOCK = 4 };
+enum { NOT_SUPPORTED = 2, SYSTEM_CLOCK = 0, MEMORY_CLOCK = 4 };
 struct process {
   uint32_t pid, pasid;
   uint64_t vram, sdma;
@@ -33,17 +33,43 @@ int rsmi_dev_busy_percent_get(uint32_t gpu, uint32_t* percent) {
   return *percent = uses_of(gpu, uses) ? 100 : 0, 0;
 }
 
-int rsmi_compute_process_info_get(struct process* out, uint32_t* count) {
+/* A process that Driver.use() does not name for a GPU is denied it by its cgroup, so the kernel has no files for the two. */
+static bool use_of(uint32_t gpu, uint32_t pid, struct use* out) {
   struct use uses[PROCESSES_MAX];
-  *count = uses_of(0, uses);
-  for (uint32_t i = 0; i < *count; ++i) out[i].pid = uses[i].pid;
+  for (unsigned i = uses_of(gpu, uses); i-- > 0;)
+    if (uses[i].pid == pid) return *out = uses[i], true;
+  return false;
+}
+
+int rsmi_compute_process_info_get(struct process* out, uint32_t* count) {
+  struct use uses[PROCESSES_MAX], other;
+  *count = 0;
+  for (uint32_t gpu = 0; gpu < 2; ++gpu)
+    for (unsigned i = uses_of(gpu, uses); i-- > 0;)
+      if (gpu == 0 || !use_of(0, uses[i].pid, &other)) out[(*count)++].pid = uses[i].pid;
   return 0;
 }
-int rsmi_compute_process_info_by_pid_get(uint32_t pid, struct process* out) {
-  struct use uses[PROCESSES_MAX];
-  for (unsigned i = uses_of(0, uses); i-- > 0;)
-    if (uses[i].pid == pid) return *out = (struct process){pid, 1, uses[i].bytes, 0, uses[i].percent}, 0;
-  return NOT_FOUND;
+
+/* As in the library, a GPU without an occupancy spoils the sum. ROCm 6.0 fails for a denied GPU instead. */
+static int sum_up(uint32_t pid, uint32_t first, uint32_t last, struct process* out) {
+  uint32_t units = 0;
+  *out = (struct process){pid, 1};
+  for (uint32_t gpu = first; gpu <= last; ++gpu) {
+    struct use use;
+    const bool is_allowed = use_of(gpu, pid, &use);
+    if (!is_allowed && get("rocm_6_0", 0)) return NOT_SUPPORTED;
+    if (is_allowed) out->vram += use.bytes;
+    if (is_allowed && !get("no_utilization", gpu))
+      out->occupancy += use.percent, units += 100;
+    else
+      out->occupancy = 0xffffffff, units = 0;
+  }
+  if (units) out->occupancy = out->occupancy * 100 / units;
+  return 0;
+}
+int rsmi_compute_process_info_by_pid_get(uint32_t pid, struct process* out) { return sum_up(pid, 0, 1, out); }
+int rsmi_compute_process_info_by_device_get(uint32_t pid, uint32_t gpu, struct process* out) {
+  return sum_up(pid, gpu, gpu, out);
 }
 
 int rsmi_dev_gpu_clk_freq_get(uint32_t gpu, int clock, struct frequencies* out) {
