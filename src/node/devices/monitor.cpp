@@ -45,7 +45,7 @@ void monitor(const exec::DeviceRequest& request, int daemon) {
   std::unique_ptr<Driver> driver;
   pollfd closed{.fd = daemon};
   do {
-    alarm(request.timeout_s);
+    alarm(driver ? request.timeout_s : std::max(request.timeout_s, request.first_timeout_s));
     if (auto readings = take_readings(driver, request)) {
       add_energy(*readings, last);
       last = std::move(*readings);

@@ -52,6 +52,14 @@ class Ipmi(unittest.TestCase):
         step = self.site.start_step()[0] + ".0"
         wait_for(lambda: int(self.site.usage(step)["energy"]) >= 100, 60, "the estimate")
 
+    def test_a_slow_list_of_sensors(self):
+        self.wait_watts("200")
+        self.bmc.set("slow", 0, 8)  # longer than the first attempt may take
+        self.bmc.set("cached", 0, 0)
+        self.configure("EnergyIPMITimeout=1", "EnergyIPMIPowerSensors=Node=3")
+        wait_for(lambda: self.site.node("n1")["CurrentWatts"] == "40", 60, "a reading")
+        self.assertRegex(self.site.log("n1"), "noded.device_not_read .*EnergyIPMITimeout")
+
     def test_hung_bmc(self):
         self.configure("EnergyIPMIFrequency=1", "EnergyIPMITimeout=1", "EnergyIPMIPowerSensors=Node=3")
         self.wait_watts("40")

@@ -1,5 +1,6 @@
 /* For LD_PRELOAD: replaces the functions of FreeIPMI that would reach a BMC.
- * Sensor 1 is a temperature; 2 and 3 measure watts. DCMI gives watts101, or in enhanced mode watts102. */
+ * Sensor 1 is a temperature; 2 and 3 measure watts. DCMI gives watts101, or in enhanced mode watts102.
+ * The first call takes "slow" seconds to fetch the list of sensors, and an interrupted one leaves nothing. */
 #include <freeipmi/freeipmi.h>
 #include <ipmi_monitoring.h>
 
@@ -14,6 +15,7 @@ int ipmi_monitoring_sensor_readings_by_record_id(ipmi_monitoring_ctx_t c, const 
                                                  unsigned* ids, unsigned count, Ipmi_Monitoring_Callback callback,
                                                  void* data) {
   hang_on_request();
+  if (!get("cached", 0)) sleep(get("slow", 0)), put("cached", 0, 1);
   record = ids ? ids[0] : 1;
   return host || record > 3 ? -1 : ids ? 1 : 3;
 }

@@ -7,6 +7,9 @@
 
 namespace flurm::noded {
 
+/// The first reading also fetches the list of sensors, which FreeIPMI cannot resume.
+constexpr std::uint32_t kFirstIpmiTimeouts = 6;
+
 void NodeDevices::start() {
   started_ = true;
   update();
@@ -40,6 +43,7 @@ void NodeDevices::update() {
   if (setup_.ipmi) {
     ipmi = request(monitor, "ipmi", exec::kIpmiReadings);
     ipmi->timeout_s = setup_.ipmi->timeout_s;
+    ipmi->first_timeout_s = kFirstIpmiTimeouts * ipmi->timeout_s;
     ipmi->interval_s = setup_.ipmi->frequency_s;
     ipmi->extrapolates = setup_.ipmi->calc_adjustment;
     ipmi->sensors = setup_.ipmi->sensors;
