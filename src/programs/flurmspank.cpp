@@ -8,8 +8,10 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "exec/step_check.hpp"
 #include "spank/name_service.hpp"
 #include "spank/step.hpp"
+#include "stepd/start_check.hpp"
 #include "stepd/supervisor.hpp"
 
 namespace {
@@ -67,6 +69,7 @@ int main(int argc, char** argv) {
     return stepd::run_supervisor(argv, &plugins);
   }
   const std::string_view place = argv[1];
+  if (place == exec::kCheckOption) return stepd::run_start_check(argv + 2);
   if (argc == 3 && place == "check") return check(argv[2]);
   if (argc == 4 && place == "slurmd") return beside_daemon(argv[2], argv[3]);
   if (argc == 4 && place == "prolog") return around_job(spank::Phase::job_prolog, argv[2], argv[3]);

@@ -20,8 +20,8 @@ from harness.namespaces import private_mounts
 from harness.side_by_side import DAEMONS, SideBySide
 from harness.slurm_site import RELEASE
 
-LIBRARIES = {"nvml": "libnvidia-ml.so.1", "h200": "libnvidia-ml.so.1", "rsmi": "librocm_smi64.so",
-             "oneapi": "libze_loader.so.1", "ipmi": "ipmi.so"}
+LIBRARIES = {"nvml": "libnvidia-ml.so.1", "h100": "libnvidia-ml.so.1", "h200": "libnvidia-ml.so.1",
+             "rsmi": "librocm_smi64.so", "oneapi": "libze_loader.so.1", "ipmi": "ipmi.so"}
 # A shell script; $0 is an empty directory.
 COVER_DEV = ('mount -t tmpfs -o mode=755 none "$0"; cd /dev; '
              'cp -a null zero full random urandom tty ptmx fd std* "$0"; '
@@ -83,7 +83,7 @@ class Driver:
         shutil.rmtree(self.folder)
 
     def set(self, name: str, index: int, value: int | str) -> None:
-        """`name`: watts, joules, no_utilization; or hang, with index 0."""
+        """`name`: watts, joules, no_utilization; or, with index 0, hang and what the mock's header names."""
         (self.folder / "new").write_text(str(value))
         (self.folder / "new").rename(self.folder / f"{name}{index}")
 

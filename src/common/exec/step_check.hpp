@@ -6,5 +6,7 @@ namespace flurm::exec {
 
 /// `flurmstepd --check [CGROUP...]` enters the cgroups, starts a process and exits with 0. Else it prints the error.
 inline constexpr std::string_view kCheckOption = "--check";
+/// What it prints on success, followed by "OLDEST to NEWEST".
+inline constexpr std::string_view kCheckPassed = "step protocols ";
 
 }  // namespace flurm::exec

@@ -89,8 +89,10 @@ class Nvml final : public Driver {
     }
     if (requested.memory_mhz == 0) return set;
     set.memory_mhz = memory;
-    if (memory_clocks.size() > 1)
-      FLURM_TRY_VOID(check(library_.call("nvmlDeviceSetMemoryLockedClocks", gpu, memory, memory)));
+    if (memory_clocks.size() == 1) return set;
+    // Hopper lists several memory clocks but locks none. It runs at the highest.
+    const int rc = library_.call("nvmlDeviceSetMemoryLockedClocks", gpu, memory, memory);
+    if (rc != kNotSupported || memory != std::ranges::max(memory_clocks)) FLURM_TRY_VOID(check(rc));
     return set;
   }
 
@@ -235,6 +237,7 @@ class Nvml final : public Driver {
         continue;
       const std::string name = fmt::format("gpu{}/gi{}", gpu.minor, gi), profile = mig_profile(instance);
       exec::DetectedGpu part = whole;
+      part.links.clear();  // which puts instances after the whole GPUs
       part.type = whole.type.substr(0, whole.type.find('-')) + "_" + profile;
       part.files.push_back(capability_file(name + "/access"));
       part.files.push_back(capability_file(fmt::format("{}/ci{}/access", name, ci)));
@@ -245,7 +248,6 @@ class Nvml final : public Driver {
         out.push_back(std::move(part));
     }
     if (out.size() == first) problems.warnings.push_back(gpu.file + " is in MIG mode, but has no instances");
-    for (std::size_t i = first; i < out.size(); ++i) out[i].links = no_links(i - first, out.size() - first);
   }
 
   /// A process with both kinds of context is in both lists, each time with all its memory.

@@ -68,9 +68,10 @@ NodeService::NodeService(NodeContext& node, std::string version, NodeActions act
       terminator_(node, reporter_),
       files_(node),
       launcher_(node, reporter_, terminator_, files_),
-      registration_(node, std::move(version)),
+      registration_(node, reporter_.faults().readiness(), std::move(version)),
       started_changed_(node.loop) {
   launcher_.on_node_trouble([this](Errc rc) { registration_.register_node(rc); });
+  faults().readiness().on_resumed = [this] { registration_.register_node(); };
 }
 
 io::Task<void> NodeService::start() {
@@ -78,6 +79,8 @@ io::Task<void> NodeService::start() {
   usage_.configure();
   auto finding = launcher_.find_running();
   co_await finding;
+  auto listing = gpus_.start();
+  co_await listing;
   node_.devices.start();
   const conf::Config& config = node_.setup.config;
   const std::uint16_t when = config.health_check_node_state;
@@ -88,12 +91,15 @@ io::Task<void> NodeService::start() {
   }
   started_ = true;
   started_changed_.notify();
+  auto proving = faults().readiness().start();
+  co_await proving;
   registration_.register_node();
 }
 
 void NodeService::reconfigured() {
   permissions_.start();
   usage_.configure();
+  faults().readiness().reconfigured();
   registration_.register_node();
 }
 

@@ -9,6 +9,7 @@
 #include "noded/jobs/file_receiver.hpp"
 #include "noded/jobs/job_terminator.hpp"
 #include "noded/jobs/launcher.hpp"
+#include "noded/monitor/gpu_list.hpp"
 #include "noded/monitor/job_memory_limit.hpp"
 #include "noded/monitor/output_reader.hpp"
 #include "noded/monitor/permission_check.hpp"
@@ -33,11 +34,12 @@ class NodeService {
  public:
   NodeService(NodeContext& node, std::string version, NodeActions actions);
 
-  /// Finds running steps, then registers. Requests may come before it is done; those about jobs wait.
+  /// Finds running steps, checks that it can launch, then registers. Requests may come before it is done; those about jobs wait.
   io::Task<void> start();
   io::Task<rpc::Reply> handle(rpc::Request request);
   /// Call after the node's configuration was replaced.
   void reconfigured();
+  GpuList& gpus() { return gpus_; }
   NodeFaults& faults() { return reporter_.faults(); }
   /// What the daemon answers, for docs/reference/protocol/flurmnd.md.
   static std::vector<rpc::RequestFacts> requests();
@@ -101,6 +103,7 @@ class NodeService {
   FileReceiver files_;
   Launcher launcher_;
   Registration registration_;
+  GpuList gpus_{node_, faults().readiness(), registration_};
   UsageMonitor usage_{node_};
   JobMemoryLimit memory_limit_{node_, reporter_};
   PermissionCheck permissions_{node_};

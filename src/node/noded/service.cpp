@@ -61,8 +61,11 @@ Result<exec::Fd> lock_spool(const std::string& spool) {
   return lock;
 }
 
-rpc::WebPage probe_page(const http::Request& request) {
-  if (request.path == "/") return {200, "/readyz, /livez, /healthz: 204 while the node daemon runs\n"};
+/// problem: why the node should get no jobs; empty if it is ready.
+rpc::WebPage probe_page(const http::Request& request, const std::string& problem) {
+  if (request.path == "/")
+    return {200, "/readyz: 204 while the node can launch jobs\n/livez, /healthz: 204 while the node daemon runs\n"};
+  if (request.path == "/readyz" && !problem.empty()) return {503, problem + "\n"};
   if (request.path == "/readyz" && request.query.contains("verbose")) return {200, "ready\n"};
   if (request.path == "/livez" || request.path == "/readyz" || request.path == "/healthz") return {204, ""};
   return {404, "no such endpoint; see / for a list\n"};
@@ -104,7 +107,11 @@ class Service {
     server.port = port_;
     server.accept_replayed = accept_replayed_;
     server.forwarder = &forwarder_;
-    server.page = [](const std::string&) { return probe_page; };
+    server.page = [this](const std::string&) -> rpc::MakePage {
+      return [problem = service_.faults().readiness().problem()](const http::Request& request) {
+        return probe_page(request, problem);
+      };
+    };
     FLURM_TRY(server_, rpc::Server::listen(loop_, *authenticator_, server, [this](rpc::Request request) {
                 return service_.handle(std::move(request));
               }));
@@ -203,6 +210,7 @@ class Service {
     // Where jobs are kept cannot move under them.
     loaded->setup.settings.spool_directory = node_.setup.settings.spool_directory;
     node_.setup = std::move(loaded->setup);
+    service_.gpus().reconfigured();
     signer_ = node_.setup.slurm_user_id;
     controller_.reset(node_.setup.config, node_.setup.slurm_user_id);
     configure_lookups();
@@ -225,6 +233,7 @@ class Service {
   void stop() {
     if (std::exchange(stopping_, true)) return;
     successor_ ? daemon::notify_reloading() : daemon::notify_stopping();
+    service_.faults().readiness().stop();
     io::spawn(finish(*this));
   }
   /// Requests are served meanwhile.
@@ -372,8 +381,7 @@ Result<std::string> check_service(const ServiceOptions& options) {
     std::vector<conf::Diagnostic> problems;
     FLURM_TRY_VOID(load_node(node_options(options), problems));
   }
-  if (access(options.supervisor_program.c_str(), X_OK) != 0)
-    return fail(Errc::io, "{}: {}", options.supervisor_program, std::strerror(errno));
+  FLURM_TRY_VOID(try_step_daemon(options.supervisor_program));
   return "flurmnd version " FLURM_VERSION "\n";
 }
 
@@ -382,7 +390,11 @@ Result<std::string> print_gres(const ServiceOptions& options) {
   const auto node = load_node(node_options(options), problems);
   for (const conf::Diagnostic& each : problems) std::fprintf(stderr, "flurmnd: %s\n", to_string(each).c_str());
   if (!node) return std::unexpected(node.error());
-  return describe(node->setup.gres, node->setup.hardware.cpus);
+  const NodeSetup& setup = node->setup;
+  if (!setup.gres_source) return describe(setup.gres, setup.hardware.cpus);
+  const DetectedGpus gpus = with_numbering(setup.gres_source->detected, load_numbering(setup.settings.spool_directory));
+  FLURM_TRY(const ResolvedGres resolved, resolve_gres(*setup.gres_source, setup, gpus, problems));
+  return describe(resolved.resources, setup.hardware.cpus);
 }
 
 Result<void> run_service(ServiceOptions options) {
@@ -417,9 +429,6 @@ Result<void> run_service(ServiceOptions options) {
   }));
   if (!loaded) return fail(loaded.error());
   const NodeSetup& setup = loaded->setup;
-  if (access(node.supervisor_program.c_str(), X_OK) != 0) {
-    return fail(Errc::io, "{}: {}", node.supervisor_program, std::strerror(errno));
-  }
   daemon::configure_communication(setup.config);
   FLURM_TRY(const std::string host, setup.config.comm_params.no_in_addr_any ? daemon::host_address() : "");
   daemon::Needs needs{.program = "flurmnd",

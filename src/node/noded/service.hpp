@@ -28,7 +28,7 @@ struct ServiceOptions {
   std::vector<std::string> arguments;  ///< that a program gets which takes this one's place, without its own name
 };
 
-/// Reads the configuration, where it is in a file, and no more. Returns a line about this program. Errors: as run_service() gives
+/// Reads the configuration, where it is in a file, and tries flurmstepd. Returns a line about this program. Errors: as run_service() gives
 /// for a configuration that cannot be used.
 Result<std::string> check_service(const ServiceOptions& options);
 /// Lines as `slurmd -G` prints them; what is wrong with the files goes to standard error. Errors: as load_node().

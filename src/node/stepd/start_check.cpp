@@ -2,28 +2,30 @@
 #include "stepd/start_check.hpp"
 
 #include <sys/wait.h>
+#include <unistd.h>
 
-#include <string>
+#include <cerrno>
+#include <cstring>
 #include <tuple>
 
 #include "exec/cgroup_files.hpp"
-#include "exec/spawn.hpp"
+#include "exec/fd.hpp"
 #include "exec/step_check.hpp"
+#include "exec/step_protocol.hpp"
+#include "fmt/format.h"
 
 namespace flurm::stepd {
 
 int run_start_check(char** arguments) {
-  const std::string child_option = "--child";
-  if (arguments[0] != nullptr && arguments[0] == child_option) return 0;
   for (; *arguments != nullptr; ++arguments) std::ignore = exec::move_to_cgroup(*arguments, 0);  // as for a step
-  const Result<pid_t> child =
-      exec::spawn({.program = "/proc/self/exe", .argv = {"flurmstepd", std::string(exec::kCheckOption), child_option}});
-  if (!child) {
-    (void)exec::write_all(2, "cannot start a process: " + child.error().text);
+  const pid_t child = fork();
+  if (child == 0) _exit(0);
+  if (child < 0 || waitpid(child, nullptr, 0) != child) {
+    std::ignore = exec::write_all(2, fmt::format("cannot start a process: {}\n", std::strerror(errno)));
     return 1;
   }
-  int status = 0;
-  return waitpid(*child, &status, 0) == *child && status == 0 ? 0 : 1;
+  const auto result = fmt::format("{}{} to {}\n", exec::kCheckPassed, exec::kStepProtocolOldest, exec::kStepProtocol);
+  return exec::write_all(1, result) ? 0 : 1;
 }
 
 }  // namespace flurm::stepd

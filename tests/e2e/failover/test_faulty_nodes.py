@@ -44,14 +44,19 @@ class FaultTest(unittest.TestCase):
         return [name for name in self.c.run("ls", self.c.spool).split() if name.startswith(("job", "launch", "saved"))]
 
     def assert_step_drains(self, reason):
-        self.c.run("scontrol", "update", "nodename=n1", "state=resume")
         self.assertRegex(self.c.refused("srun", "-wn1", "true", user="daemon"), "Cannot launch jobs: .*" + reason)
         self.assert_drained(reason)
         self.assertEqual(self.c.run("srun", "printenv", "SLURMD_NODENAME"), "n2\n")
         wait_for(lambda: not self.leftovers(), 20, "a clean spool")
 
-    def assert_takes_itself_out(self, reason):
+    def assert_takes_itself_out(self, reason, damage, repair):
+        damage()
         self.assert_jobs_move(reason)
+        repair()
+        wait_for(lambda: not self.c.reason(), 90, "a node in service")
+        self.c.run("srun", "-wn1", "touch", "repaired")
+        wait_for(lambda: not self.c.squeue("%i") and not self.leftovers(), 60, "a clean spool")
+        damage()
         self.assert_step_drains(reason)
 
     def fill_spool(self):
@@ -60,9 +65,9 @@ class FaultTest(unittest.TestCase):
 
 class Spool(FaultTest):
     def test_full(self):
-        self.site()
-        self.fill_spool()
-        self.assert_takes_itself_out("SlurmdSpoolDir .* is full")
+        c = self.site()
+        self.assert_takes_itself_out("SlurmdSpoolDir .* is full", self.fill_spool,
+                                     lambda: c.run("rm", c.spool + "/filler"))
 
     @only_flurmctld
     def test_health_reports_it_until_the_administrator_acts(self):
@@ -83,8 +88,9 @@ class Spool(FaultTest):
 
     def test_read_only(self):
         c = self.site()
-        c.run("mount", "--bind", "-o", "ro", c.spool, c.spool)
-        self.assert_takes_itself_out("Read-only file system")
+        self.assert_takes_itself_out("Read-only file system",
+                                     lambda: c.run("mount", "--bind", "-o", "ro", c.spool, c.spool),
+                                     lambda: c.run("umount", "-l", c.spool))
 
     def test_noexec(self):
         c = self.site()
@@ -124,8 +130,10 @@ class Spool(FaultTest):
 
 class Host(FaultTest):
     def test_missing_step_daemon(self):
-        self.site().stepd.unlink()
-        self.assert_takes_itself_out("flurmstepd: No such file")
+        c = self.site()
+        away = c.stepd.with_name("away")
+        self.assert_takes_itself_out("flurmstepd: No such file", lambda: c.stepd.rename(away),
+                                     lambda: away.rename(c.stepd))
 
     def test_no_processes_for_the_prolog(self):
         c = self.site("Prolog=/bin/true")
@@ -140,7 +148,9 @@ class Host(FaultTest):
 
     def test_clock_beyond_cred_expire(self):
         self.site().set_clock_ahead(200)
-        self.assert_takes_itself_out(r"the clock is \d+ s ahead")
+        self.assert_jobs_move(r"the clock is \d+ s ahead")
+        self.c.run("scontrol", "update", "nodename=n1", "state=resume")
+        self.assert_step_drains(r"the clock is \d+ s ahead")
 
 
 class Authentication(FaultTest):

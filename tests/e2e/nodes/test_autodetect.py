@@ -126,9 +126,9 @@ class Printed(unittest.TestCase):
         parts = [line for line in lines(done.stdout) if "1g.5gb" in line]
         self.assertEqual(parts, [
             "Gres Name=gpu Type=t4_1g.5gb Count=1 Index=22 ID=7696487 "
-            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap21,/dev/nvidia-caps/nvidia-cap22 Cores=4-7 CoreCnt=8 Links=-1,0",
+            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap21,/dev/nvidia-caps/nvidia-cap22 Cores=4-7 CoreCnt=8 (null)",
             "Gres Name=gpu Type=t4_1g.5gb Count=1 Index=31 ID=7696487 "
-            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap30,/dev/nvidia-caps/nvidia-cap31 Cores=4-7 CoreCnt=8 Links=0,-1"])
+            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap30,/dev/nvidia-caps/nvidia-cap31 Cores=4-7 CoreCnt=8 (null)"])
 
 
 class FoundCluster(Cluster):

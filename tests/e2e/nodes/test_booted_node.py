@@ -98,11 +98,10 @@ class Node(BootedTest):
 
     def test_ignore_systemd_on_failure(self):
         self.restart_with("CgroupSlice=masked.slice", "systemctl mask masked.slice")
-        self.assertNotEqual(self.guest.try_run("srun true", user="alice").returncode, 0)
         self.wait("sinfo -h -o %E | grep -q '^Cannot confine jobs: systemd did not start slurmstepd.scope'")
         self.write_cgroup_conf("CgroupSlice=masked.slice IgnoreSystemdOnFailure=yes")
         self.cancel_all()
-        self.root("systemctl restart flurmnd; scontrol update node=guest state=resume")
+        self.root("systemctl restart flurmnd")
         self.assert_confines()
 
     def test_systemd_timeout(self):

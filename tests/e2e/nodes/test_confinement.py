@@ -178,28 +178,29 @@ class Failures(CgroupTest):
 
     def tearDown(self):
         super().tearDown()
-        self.c.try_run("scontrol", "update", "nodename=n1", "state=resume")
+        self.configure("")
+        wait_for(lambda: "DRAIN" not in self.c.node("n1")["State"], 60, "the resumed node")
 
-    def test_a_batch_job_is_requeued_and_runs_after_the_repair(self):
+    def test_a_batch_job_runs_after_the_repair(self):
         self.configure(RAM + "CgroupMountpoint=" + self.c.work)
-        job = self.c.submit("-o", "%j.out", script="echo ran")
         self.assert_drained("controller is not available in " + self.c.work)
+        job = self.c.submit("-o", "%j.out", script="echo ran")
         self.c.wait_state(job, "PENDING")
         self.assertFalse(Path(self.c.work, job + ".out").exists())
         self.configure(RAM + f"CgroupPlugin=cgroup/v{2 if V2 else 1}")
-        self.c.run("scontrol", "update", "nodename=n1", "state=resume")
         self.c.wait_text(job + ".out", "ran", 60)
 
     def test_a_step_fails(self):
         plugin = f"CgroupPlugin=cgroup/v{1 if V2 else 2}"
+        self.c.run("salloc", "--no-shell")
+        job = self.c.squeue("%i")[0][0]
         self.configure("ConstrainCores=yes " + plugin)
-        self.assertIn("cannot confine the step: " + plugin, self.c.refused("srun", "touch", "ran"))
+        self.assertIn("cannot confine the step: " + plugin, self.c.refused("srun", "--jobid=" + job, "touch", "ran"))
         self.assert_drained(plugin)
         self.assertFalse(Path(self.c.work, "ran").exists())
 
     def test_limits_with_cgroups_disabled(self):
         self.configure(RAM + "CgroupPlugin=disabled")
-        self.c.refused("srun", "true")
         self.assert_drained("CgroupPlugin=disabled")
 
     def test_config_check_names_limits_without_their_plugin(self):

@@ -54,6 +54,22 @@ class GpuClocks(unittest.TestCase):
         self.assertEqual(self.seen("--gpu-freq=highm1"), (1550, ""))
         self.assertIn("memory clock cannot be controlled", self.seen("--gpu-freq=memory=low")[1])
 
+    def test_oneapi_with_each_kind_of_sysman(self):
+        self.enterContext(covered("/sys/bus/pci/devices", PCI_DEVICES))
+        for kind in ("xe", "old_runtime"):
+            with self.subTest(kind), Driver("oneapi") as gpus:
+                gpus.set(kind, 0, 1)
+                with GpuSite("AutoDetect=oneapi", gpus=2) as site:
+                    site.start_step("-G1", "--gpu-freq=low")
+                    self.assertEqual([gpus.clocks(0), gpus.clocks(1)], [(200, 0), (0, 0)])
+
+    def test_hopper_cannot_lock_its_memory_clock(self):
+        self.gpus = self.enterContext(Driver("h100"))
+        self.site = self.enterContext(GpuSite(gpus=2, extra="GpuFreqDef=high,memory=high"))
+        self.assertEqual(self.seen(), (1980, ""))
+        self.assertEqual(self.seen("--gpu-freq=low,verbose"), (345, "GpuFreq=memory_freq:2619,graphics_freq:345"))
+        self.assertIn("Not Supported", self.seen("--gpu-freq=memory=low")[1])
+
     def test_gpu_default(self):
         self.start("nvml", extra="GpuFreqDef=medium,memory=high")
         self.assertEqual(self.seen(), (1200, ""))

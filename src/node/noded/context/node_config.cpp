@@ -22,6 +22,7 @@
 #include "daemon/log_dir.hpp"
 #include "exec/fd.hpp"
 #include "exec/plugstack.hpp"
+#include "noded/context/gres_source.hpp"
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/device_helper.hpp"
 #include "noded/resources/gpu_detection.hpp"
@@ -138,25 +139,24 @@ Result<void> read_job_container_conf(const std::string& conf_file, const conf::C
   return {};
 }
 
-DetectedGpus find_gpus(const std::string& conf_file, const std::string& how, const conf::Config& config,
-                       std::vector<conf::Diagnostic>& problems) {
+void find_gpus(const std::string& conf_file, const std::string& how, const conf::Config& config, GresSource& source,
+               std::vector<conf::Diagnostic>& problems) {
   const std::string fake = beside(conf_file, "fake_gpus.conf"), file = beside(conf_file, "gres.conf");
   auto gpus = conf::parse_fake_gpus(read_conf_file(fake).value_or(""), fake, problems);
-  if (!gpus.empty()) return {.gpus = std::move(gpus)};
-  return detect_gpus(how, driver_timeout_s(config.msg_timeout), {problems, file, 0});
+  if (!gpus.empty()) {
+    source.detected = {.gpus = std::move(gpus)};
+  } else if (!how.empty() && how != "off") {
+    source.autodetect = how;
+    source.detected = detect_gpus(how, driver_timeout_s(config.msg_timeout), {problems, file, 0});
+  }
 }
 
 /// A dynamic node whose GPUs are configured neither in its line nor in gres.conf adds those that it detects.
 /// Source: slurm 26.05 src/interfaces/gres.c gres_get_dynamic_gpu_str().
-std::optional<DetectedGpus> add_dynamic_gpus(const NodeOptions& options, NodeSetup& setup,
-                                             std::vector<conf::Diagnostic>& problems) {
-  constexpr std::string_view kKey = " gres=";
-  std::string& line = setup.dynamic_line;
+void add_dynamic_gpus(const NodeOptions& options, NodeSetup& setup, GresSource& source,
+                      std::vector<conf::Diagnostic>& problems) {
   const std::string name = options.node_name.empty() ? short_host_name() : options.node_name;
-  const std::size_t key = conf::lower(line).find(kKey);
-  std::size_t value = key == line.npos ? line.size() : key + kKey.size();
-  if (line[value] == '"') ++value;
-  const auto given = conf::parse_node_gres(line.substr(value, line.find_first_of(" \"", value) - value));
+  const auto given = conf::parse_node_gres(gres_of_line(setup.dynamic_line));
   std::vector<conf::Diagnostic> reported_later;
   const auto gres = read_gres_file(beside(options.conf_file, "gres.conf"), reported_later);
   const auto is_our_gpu = [&](const conf::GresDef& def) {
@@ -164,28 +164,26 @@ std::optional<DetectedGpus> add_dynamic_gpus(const NodeOptions& options, NodeSet
   };
   if (!gres || !conf::has_option(setup.config.gres_plugins, "gpu") || std::ranges::any_of(gres->gres, is_our_gpu) ||
       std::ranges::count(given, "gpu", &conf::GresCount::name) != 0)
-    return std::nullopt;
+    return;
   const std::string how = conf::autodetect_of(*gres, name);
-  if (how == "off") return std::nullopt;
-  DetectedGpus detected = find_gpus(options.conf_file, how.empty() ? "full" : how, setup.config, problems);
-  if (const std::string gpus = gres_of_gpus(detected); !gpus.empty())
-    line.insert(value, key == line.npos ? " Gres=" + gpus : gpus + ",");
-  return detected;
+  if (how == "off") return;
+  find_gpus(options.conf_file, how.empty() ? "full" : how, setup.config, source, problems);
+  source.dynamic_line = setup.dynamic_line;
+  setup.dynamic_line = line_with_gpus(source.dynamic_line, source.detected);
 }
 
 /// A missing gres.conf means that counts of slurm.conf are all there is to say.
-Result<NodeResources> read_gres_conf(const std::string& conf_file, const NodeSetup& setup, const conf::NodeDef& node,
-                                     std::optional<DetectedGpus> detected, std::vector<conf::Diagnostic>& problems) {
-  const std::string file = beside(conf_file, "gres.conf");
-  FLURM_TRY(const conf::GresConf gres, read_gres_file(file, problems));
-  if (!detected) detected = find_gpus(conf_file, conf::autodetect_of(gres, node.name), setup.config, problems);
-  map_to_cores(*detected, setup.hardware, setup.cpus.system_number);
-  const std::string& kinds = setup.config.gres_plugins;
-  auto records =
-      conf::node_gres(gres, kinds, node.name, node.gres, file, problems, detected->gpus ? &*detected->gpus : nullptr);
-  FLURM_TRY(NodeResources resources, look_at_devices(std::move(records), kinds, file, problems));
-  resources.gpu_driver = detected->driver;
-  return resources;
+Result<void> read_gres_conf(const std::string& conf_file, NodeSetup& setup, const conf::NodeDef& node,
+                            GresSource source, std::vector<conf::Diagnostic>& problems) {
+  source.file = beside(conf_file, "gres.conf");
+  source.configured = node.gres;
+  FLURM_TRY(source.conf, read_gres_file(source.file, problems));
+  if (source.dynamic_line.empty())
+    find_gpus(conf_file, conf::autodetect_of(source.conf, node.name), setup.config, source, problems);
+  FLURM_TRY(ResolvedGres resolved, resolve_gres(source, setup, source.detected, problems));
+  setup.gres = std::move(resolved.resources);
+  if (!source.autodetect.empty()) setup.gres_source = std::make_shared<const GresSource>(std::move(source));
+  return {};
 }
 
 Result<void> read_ipmi_conf(const std::string& conf_file, NodeSetup& setup, std::vector<conf::Diagnostic>& problems) {
@@ -314,13 +312,13 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   setup.booted = options.booted;
   setup.instance = options.instance;
   setup.given_conf = options.dynamic_conf;
-  std::optional<DetectedGpus> detected;
+  GresSource gres;
   if (options.dynamic) {
     add_parameters(setup.config, options.parameters);
     FLURM_TRY(setup.dynamic_line, dynamic_line(options, setup.config));
     const std::uint32_t hash = setup.config.hash_val;  // of the file as others have it
     problems.clear();
-    detected = add_dynamic_gpus(options, setup, problems);
+    add_dynamic_gpus(options, setup, gres, problems);
     FLURM_TRY(setup.config, conf::parse_slurm_conf(text + "\n" + setup.dynamic_line + "\n", options.conf_file,
                                                    read_conf_file, problems));
     setup.config.hash_val = hash;
@@ -379,7 +377,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   FLURM_TRY_VOID(read_oci_conf(options.conf_file, setup.settings, problems));
   FLURM_TRY_VOID(read_influx_conf(options.conf_file, setup.config, setup.settings, problems));
   FLURM_TRY_VOID(read_job_container_conf(options.conf_file, setup.config, loaded.node, setup.settings, problems));
-  FLURM_TRY(setup.gres, read_gres_conf(options.conf_file, setup, loaded.node, std::move(detected), problems));
+  FLURM_TRY_VOID(read_gres_conf(options.conf_file, setup, loaded.node, std::move(gres), problems));
   FLURM_TRY_VOID(read_ipmi_conf(options.conf_file, setup, problems));
   return loaded;
 }

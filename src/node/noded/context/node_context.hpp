@@ -2,6 +2,7 @@
 #pragma once
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -47,6 +48,8 @@ struct NodeInstance {
   std::string extra, instance_id, instance_type;  ///< --extra, --instance-id, --instance-type
 };
 
+struct GresSource;
+
 /// What reconfiguration replaces as a whole.
 struct NodeSetup {
   conf::Config config;
@@ -58,6 +61,7 @@ struct NodeSetup {
   std::optional<Hardware> measured = {};  ///< as found; none of an emulated node
   CpuMap cpus;                     ///< of this machine
   NodeResources gres;
+  std::shared_ptr<const GresSource> gres_source;  ///< null unless a driver detects the GPUs
   std::optional<conf::IpmiConf> ipmi;
   std::string given_conf;    ///< --conf, from which the controller takes the Topology of a configured node
   std::string dynamic_line;  ///< NodeName line of a node that no file names, with which it registers

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "base/slurm_numbers.hpp"
 #include "codec/pack.hpp"
 #include "io/clock.hpp"
 #include "io/task.hpp"
@@ -34,6 +35,22 @@ struct JobRun {
   bool is_batch = true;
 };
 
+/// A node, as the controller has it.
+struct NodeStatus {
+  static constexpr std::uint32_t kBase = 0xf, kDown = 1, kIdle = 2;  // slurm/slurm.h NODE_STATE_*
+
+  bool is_known = false;
+  std::uint32_t state = 0;  ///< a base state and node_flag
+  std::string reason;
+  std::string version;  ///< of the daemon that has registered last; flurmctld shows one of Slurm's for a flurmnd
+  TimeS boot_time, daemon_start_time;
+  std::uint16_t protocol = 0;  ///< in which the controller has responded
+
+  bool has(std::uint32_t flags) const { return (state & flags) != 0; }
+  bool is_down() const { return (state & kBase) == kDown; }
+  bool is_idle() const { return (state & kBase) == kIdle && !has(node_flag::completing); }
+};
+
 /// The controllers of the cluster, seen as one.
 class Controllers {
  public:
@@ -45,6 +62,10 @@ class Controllers {
   virtual io::Task<Result<void>> tell(Outgoing message) = 0;
   /// The job's present run; nullopt when no controller knows the job. Errors: as ask().
   virtual io::Task<Result<std::optional<JobRun>>> job_run(std::uint32_t job_id) = 0;
+  /// Errors: as ask().
+  virtual io::Task<Result<NodeStatus>> node_status(std::string node_name) = 0;
+  /// The same, but the version is "flurm" where flurmctld has hidden it. That can take a second request.
+  virtual io::Task<Result<NodeStatus>> node_status_with_version(std::string node_name) = 0;
 };
 
 /// srun, sattach: who follows a step.

@@ -1,6 +1,7 @@
 // noded/jobs/launcher.cpp — see launcher.hpp.
 #include "noded/jobs/launcher.hpp"
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -64,6 +65,11 @@ void complete_from_credential(wire::BatchJobLaunch& order) {
 
 bool wants_login_environment(const std::vector<std::string>& environment) {
   return std::ranges::find(environment, "SLURM_GET_USER_ENV=1") != environment.end();
+}
+
+void log_signal(pid_t step_daemon, int wait_status) {
+  if (WIFSIGNALED(wait_status))
+    log(Level::warn, "noded.step_daemon_killed", {{"pid", step_daemon}, {"signal", WTERMSIG(wait_status)}});
 }
 
 /// Supervisors know no DebugFlags, so what they are told to do is logged here.
@@ -205,6 +211,10 @@ io::Task<void> Launcher::run_batch(Launcher& self, NodeJobPtr job, wire::BatchJo
   auto comparing = self.reporter_.faults().diagnose_clock(order.cred.ctime);
   std::string fault = co_await comparing;
   Errc rc = !fault.empty() ? Errc::node_credential_expired : is_recorded ? Errc::success : Errc::node_create_batch_dir;
+  if (const std::string problem = self.gpu_problem(order.cred); rc == Errc::success && !problem.empty()) {
+    rc = Errc::node_setup_environment;
+    fault = passing_fault(problem);
+  }
   if (rc == Errc::success) {
     auto prolog = self.prolog_before_launch(job);
     rc = co_await prolog;
@@ -322,6 +332,11 @@ void Launcher::deny_devices(exec::StepLaunch& plan, std::span<const GresHeld> he
   if (sees_own_devices()) plan.denied_devices = denied_devices(node_.setup.gres, held);
 }
 
+std::string Launcher::gpu_problem(const wire::Cred& cred) const {
+  const NodeSetup& setup = node_.setup;
+  return setup.gres_source ? unknown_gpus(setup.gres, gres_of_job(setup.gres, cred, setup.facts.node_name)) : "";
+}
+
 bool Launcher::sees_own_devices() const {
   return conf::confinement_of(node_.setup.config, node_.setup.settings.cgroup).devices;
 }
@@ -374,7 +389,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   SpareSupervisors* const spares = has_plugins || plan.pmix || plan.x11 ? nullptr : node_.spares;
   auto launching = StepLink::launch(
       node_.loop, std::move(program), spares, std::move(plan),
-      [children](pid_t pid) { children->watch(pid, [](int, const rusage&) {}); },
+      [children](pid_t pid) { children->watch(pid, [pid](int status, const rusage&) { log_signal(pid, status); }); },
       [this, job, step_id] { step_over(job, step_id); });
   auto link = co_await launching;
   if (link) add_step(job, step_id, *link);

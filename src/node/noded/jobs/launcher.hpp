@@ -85,6 +85,8 @@ class Launcher {
                     std::uint16_t version) const;
   void deny_devices(exec::StepLaunch& plan, std::span<const GresHeld> held) const;
   bool sees_own_devices() const;
+  /// Why the job's GPUs cannot be told from the others; empty if they can.
+  std::string gpu_problem(const wire::Cred& cred) const;
   exec::Environment prolog_with_devices(const NodeJob& job) const;
   Result<void> note_order(const NodeJob& job, const wire::BatchJobLaunch& order) const;
   io::Task<Errc> start_step(NodeJobPtr job, wire::BatchJobLaunch order);

@@ -145,6 +145,10 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep&
     co_return fail(user.error().code);
   }
   job->facts.user_name = user->name;
+  if (const std::string problem = gpu_problem(step.credential()); !problem.empty()) {
+    log_refusal(order, step.uid(), problem);
+    co_return fail(Errc::node_setup_environment, "cannot identify the job's GPUs: {}", problem);
+  }
   const NodeSetup& setup = node_.setup;
   const auto cores = node_cores(order.cred, setup.facts.node_name);
   const std::uint32_t usable = setup.hardware.usable_threads;
@@ -305,6 +309,10 @@ io::Task<Errc> Launcher::start_extern_step(NodeJobPtr job, std::optional<exec::S
   auto identifying = node_.identity_for(job->facts.credential->id);
   auto user = co_await identifying;
   if (!user) co_return user.error().code;
+  if (const std::string problem = gpu_problem(*job->facts.credential); !problem.empty()) {
+    fault = passing_fault(problem);
+    co_return Errc::node_setup_environment;
+  }
   const NodeSetup& setup = node_.setup;
   ++job->launching;
   job->restart_count = job->facts.credential->job_restart_cnt;

@@ -3,16 +3,21 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <random>
 #include <tuple>
 
+#include "conf/confinement.hpp"
+#include "exec/plugstack.hpp"
 #include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 #include "exec/step_check.hpp"
+#include "exec/step_protocol.hpp"
 #include "exec/trusted_dir.hpp"
 #include "fmt/format.h"
 
@@ -57,7 +62,48 @@ std::string describe_directory(std::string_view key, const std::string& path, in
   return fmt::format("cannot write to {} {}: {}", key, path, std::strerror(error));
 }
 
+exec::SpawnSpec self_test(const std::string& program) {
+  return {.program = program, .argv = {"flurmstepd", std::string(exec::kCheckOption)}};
+}
+
+/// wait_status: unset if it has not exited in time.
+std::string self_test_failure(const std::string& program, const exec::StartedScript& test,
+                              std::optional<int> wait_status) {
+  if (!wait_status) {
+    exec::signal_child_group(test.pid, SIGKILL);
+    return fmt::format("{} does not start within {} s", program, kStepDaemonCheckMs / 1000);
+  }
+  if (WIFSIGNALED(*wait_status))
+    return fmt::format("{} was killed by signal {} ({})", program, WTERMSIG(*wait_status),
+                       strsignal(WTERMSIG(*wait_status)));
+  std::string line = exec::script_output(test.output, kCheckOutputMax);
+  while (line.ends_with('\n')) line.pop_back();
+  line.erase(0, line.rfind('\n') + 1);
+  if (*wait_status != 0 && !line.empty())
+    return fmt::format("{} exited with status {}: {}", program, WEXITSTATUS(*wait_status), line);
+  unsigned oldest = 0, newest = 0;
+  if (*wait_status != 0 || !line.starts_with(exec::kCheckPassed) ||
+      std::sscanf(line.c_str() + exec::kCheckPassed.size(), "%u to %u", &oldest, &newest) != 2)
+    return fmt::format("{} exited with status {} and no result; it may be of an earlier release", program,
+                       WEXITSTATUS(*wait_status));
+  if (oldest <= exec::kStepProtocol && exec::kStepProtocol <= newest) return {};
+  return fmt::format("{} is of another release: it has step protocols {} to {}, and flurmnd needs {}", program, oldest,
+                     newest, exec::kStepProtocol);
+}
+
 }  // namespace
+
+Result<void> try_step_daemon(const std::string& program) {
+  FLURM_TRY(const exec::StartedScript test, exec::start_script(self_test(program)));
+  std::optional<int> wait_status;
+  for (const auto deadline = io::Deadline::in_ms(kStepDaemonCheckMs); !wait_status && deadline.left_ms() != 0;) {
+    usleep(2000);
+    if (int status = 0; waitpid(test.pid, &status, WNOHANG) != 0) wait_status = status;
+  }
+  const std::string failure = self_test_failure(program, test, wait_status);
+  if (!failure.empty()) return fail(Errc::io, "{}", failure);
+  return {};
+}
 
 std::string LaunchCheck::check_descriptors() {
   const auto taken = take_descriptors(kDescriptorsNeeded);
@@ -80,42 +126,40 @@ io::Task<std::string> LaunchCheck::run() {
   if (std::string fault = check_descriptors(); !fault.empty()) {
     if (count_connections() > kUsualConnectionsMax) co_return "";
     reserve_.clear();
-    co_return fault;
+    co_return launch_fault(fault);  // the released descriptors would pass the next check
   }
   if (const int error = try_writing(settings.spool_directory); error != 0)
-    co_return describe_directory("SlurmdSpoolDir", settings.spool_directory, error);
+    co_return passing_fault(describe_directory("SlurmdSpoolDir", settings.spool_directory, error));
   const std::string& base_path = settings.job_container.base_path;
   // The first job may have to create it.
   if (const int error = base_path.empty() || geteuid() != 0 ? 0 : try_writing(base_path); error != 0 && error != ENOENT)
-    co_return describe_directory("BasePath", base_path, error);
-  auto checking = check_step_daemon();
-  co_return co_await checking;
-}
-
-io::Task<std::string> LaunchCheck::check_step_daemon() {
-  const std::string program = node_.setup.supervisor_program;
-  if (node_.setup.config.use_pam || has_spank_plugins(node_.setup.settings)) {
-    const std::string with_plugins = spank_program(program);
-    if (access(with_plugins.c_str(), X_OK) != 0)
-      co_return fmt::format("cannot start {}: {}", with_plugins, std::strerror(errno));
-  }
-  exec::SpawnSpec spec{.program = program, .argv = {"flurmstepd", std::string(exec::kCheckOption)}};
+    co_return passing_fault(describe_directory("BasePath", base_path, error));
+  exec::SpawnSpec spec = self_test(node_.setup.supervisor_program);
   if (const Result<CgroupTree>& tree = node_.cgroups.tree())
     spec.argv.insert(spec.argv.end(), tree->supervisor_cgroups.begin(), tree->supervisor_cgroups.end());
+  else if (conf::confinement_of(node_.setup.config, settings.cgroup).has_limits())
+    co_return fmt::format("Cannot confine jobs: {}{}", tree.error().text, kResumesItself);
+  const bool has_plugins = node_.setup.config.use_pam || has_spank_plugins(settings);
+  auto checking = check_step_daemon(spec);
+  std::string cause = co_await checking;
+  if (cause.empty() && has_plugins) {
+    spec.program = spank_program(spec.program);
+    spec.env = exec::plugin_environment();
+    auto with_plugins = check_step_daemon(spec);
+    cause = co_await with_plugins;
+  }
+  co_return cause.empty() ? cause : passing_fault(cause);
+}
+
+io::Task<std::string> LaunchCheck::check_step_daemon(exec::SpawnSpec spec) {
+  const std::string program = spec.program;
   const Result<exec::StartedScript> started = exec::start_script(std::move(spec));
   if (!started) co_return "cannot start " + started.error().text;
   const io::OneShot<int> exit(node_.loop);
   node_.children.watch(started->pid, [exit](int status, const rusage&) { exit.set(status); });
   auto waiting = exit.wait(io::Deadline::in_ms(kStepDaemonCheckMs));
   const Result<int> status = co_await waiting;
-  if (status == 0) co_return "";
-  if (!status) {
-    exec::signal_child_group(started->pid, SIGKILL);
-    co_return fmt::format("{} does not start within {} s", program, kStepDaemonCheckMs / 1000);
-  }
-  const std::string output = exec::script_output(started->output, kCheckOutputMax);
-  co_return fmt::format("{} fails with wait status {}{}{}", program, *status, output.empty() ? "" : ": ",
-                        output.substr(0, output.find('\n')));
+  co_return self_test_failure(program, *started, status ? std::optional(*status) : std::nullopt);
 }
 
 }  // namespace flurm::noded

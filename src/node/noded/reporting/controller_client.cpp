@@ -10,6 +10,7 @@
 #include "rpc/pending_call.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/job_requests.hpp"
+#include "wire/msg/node_info.hpp"
 #include "wire/msg/node_registration.hpp"
 #include "wire/msg/return_code.hpp"
 
@@ -28,6 +29,29 @@ bool is_standby(const rpc::Response& answer) {
   if (!answer.is<wire::ReturnCode>()) return false;
   const auto code = static_cast<Errc>(answer.as<wire::ReturnCode>().return_code);
   return code == Errc::in_standby_mode || code == Errc::in_standby_use_backup || code == Errc::controller_unreachable;
+}
+
+Outgoing node_query(const std::string& node_name) {
+  wire::NodeInfoSingle query;
+  query.node_name = node_name;
+  query.show_flags = wire::show_all | wire::show_local;
+  return Outgoing::of(wire::MsgType::REQUEST_NODE_INFO_SINGLE, std::move(query));
+}
+
+NodeStatus status_in(const rpc::Response& answer, const std::string& node_name, std::uint16_t protocol) {
+  NodeStatus status;
+  status.protocol = protocol;
+  if (!answer.is<wire::NodeInfoArray>()) return status;
+  for (const wire::NodeInfo& node : answer.as<wire::NodeInfoArray>().node_array) {
+    if (node.name != node_name) continue;
+    status.is_known = true;
+    status.state = node.node_state;
+    status.reason = node.reason;
+    status.version = node.version;
+    status.boot_time = node.boot_time;
+    status.daemon_start_time = node.slurmd_start_time;
+  }
+  return status;
 }
 
 }  // namespace
@@ -197,6 +221,30 @@ io::Task<Result<std::optional<JobRun>>> ControllerClient::job_run(std::uint32_t 
                      .is_batch = job.batch_flag != 0};
   }
   co_return std::nullopt;
+}
+
+io::Task<Result<NodeStatus>> ControllerClient::node_status(std::string node_name) {
+  auto calling = call(node_query(node_name));
+  const auto answer = co_await calling;
+  if (!answer) co_return std::unexpected(answer.error());
+  co_return status_in(*answer, node_name, version());
+}
+
+/// flurmctld shows the release of whoever asks, so a real version is one that stays the same in an older protocol.
+io::Task<Result<NodeStatus>> ControllerClient::node_status_with_version(std::string node_name) {
+  auto querying = node_status(node_name);
+  Result<NodeStatus> status = co_await querying;
+  if (!status || status->protocol == wire::kOldestVersion || status->version != wire::slurm_version(status->protocol))
+    co_return status;
+  const std::uint16_t older = *std::prev(std::ranges::find(wire::kVersions, status->protocol));
+  const Outgoing query = node_query(node_name);
+  auto calling = client_.call(controllers_[current_], query.type, query.body(older), older, options());
+  const Result<rpc::Response> answer = co_await calling;
+  if (!answer) co_return std::unexpected(answer.error());
+  const NodeStatus again = status_in(*answer, node_name, older);
+  if (!again.is_known) co_return fail(Errc::unexpected_msg, "the controller no longer lists {}", node_name);
+  if (again.version != status->version) status->version = "flurm";
+  co_return status;
 }
 
 /// From 24.05 on slurmctld answers all the same, and may drop a message whose sender has hung up.

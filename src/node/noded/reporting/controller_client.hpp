@@ -30,6 +30,8 @@ class ControllerClient final : public Controllers {
   io::Task<Result<std::uint32_t>> ask(Outgoing message) override;
   io::Task<Result<void>> tell(Outgoing message) override;
   io::Task<Result<std::optional<JobRun>>> job_run(std::uint32_t job_id) override;
+  io::Task<Result<NodeStatus>> node_status(std::string node_name) override;
+  io::Task<Result<NodeStatus>> node_status_with_version(std::string node_name) override;
   /// The answer itself, for requests whose answer is more than a code.
   io::Task<Result<rpc::Response>> call(Outgoing message);
 

@@ -13,8 +13,6 @@ namespace {
 
 constexpr std::uint64_t kClockVerdictValidMs = 5000, kMungedVerdictValidMs = 1000, kMungedResponseMs = 3000;
 
-std::string launch_fault(const std::string& cause) { return cause.empty() ? "" : "Cannot launch jobs: " + cause; }
-
 /// The user's files and host, and what PAM or a plugin thinks of the job.
 bool is_about_the_job(Errc code) {
   return code == Errc::node_io_error || code == Errc::node_execve_failed || code == Errc::spank_job_failed ||
@@ -28,22 +26,22 @@ NodeFaults::NodeFaults(NodeContext& node)
       launch_check_(node),
       launching_(node.loop, 0, [this] { return launch_check_.run(); }),
       clocks_(node.loop, kClockVerdictValidMs, [this] { return compare_clocks(node_); }),
-      munged_(node.loop, kMungedVerdictValidMs, [this] { return node_.credentials.is_available(); }) {}
+      munged_(node.loop, kMungedVerdictValidMs, [this] { return node_.credentials.is_available(); }),
+      readiness_(node, [this] { return diagnose(); }) {}
 
 io::Task<std::string> NodeFaults::diagnose() {
   auto checking = launching_.get();
-  const std::string cause = co_await checking;
-  co_return launch_fault(cause);
+  co_return co_await checking;
 }
 
 io::Task<std::string> NodeFaults::diagnose(exec::StepEnd end) {
   const auto code = static_cast<Errc>(end.slurm_rc);
-  if (!end.node_fault.empty())
-    co_return code == Errc::node_create_batch_script ? launch_fault(end.node_fault)
-                                                     : "Cannot confine jobs: " + end.node_fault;
-  if (code == Errc::success || is_about_the_job(code)) co_return "";
+  if (end.node_fault.empty() && (code == Errc::success || is_about_the_job(code))) co_return "";
   auto checking = diagnose();
-  co_return co_await checking;
+  const std::string fault = co_await checking;
+  if (!fault.empty() || end.node_fault.empty()) co_return fault;
+  co_return code == Errc::node_create_batch_script ? launch_fault(end.node_fault)
+                                                   : "Cannot confine jobs: " + end.node_fault;
 }
 
 bool NodeFaults::is_plausible(TimeS made_at) const {
@@ -83,6 +81,7 @@ io::Task<void> NodeFaults::drain(std::string reason) {
 }
 
 io::Task<void> NodeFaults::take_out(std::string fault) {
+  if (fault.ends_with(kResumesItself)) return readiness_.report(std::move(fault));
   log(Level::error, "noded.fault", {{"reason", fault}});
   return drain(std::move(fault));
 }

@@ -8,6 +8,7 @@
 #include "noded/monitor/clock_check.hpp"
 #include "noded/monitor/launch_check.hpp"
 #include "noded/monitor/shared_check.hpp"
+#include "noded/reporting/readiness.hpp"
 
 namespace flurm::noded {
 
@@ -15,6 +16,8 @@ namespace flurm::noded {
 class NodeFaults {
  public:
   explicit NodeFaults(NodeContext& node);
+
+  Readiness& readiness() { return readiness_; }
 
   /// After a launch has failed in this daemon.
   io::Task<std::string> diagnose();
@@ -30,7 +33,7 @@ class NodeFaults {
 
   /// Returns when a controller has recorded it.
   io::Task<void> drain(std::string reason);
-  /// Logs the fault and drains the node.
+  /// Logs the fault and drains the node. One that the launch check has found is left to readiness().
   io::Task<void> take_out(std::string fault);
 
  private:
@@ -41,6 +44,7 @@ class NodeFaults {
   SharedCheck<std::string> launching_;
   SharedCheck<ClockVerdict> clocks_;
   SharedCheck<bool> munged_;
+  Readiness readiness_;
 };
 
 }  // namespace flurm::noded

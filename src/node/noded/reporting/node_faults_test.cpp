@@ -34,8 +34,17 @@ TEST_F(NodeFaultsTest, the_node_is_drained_before_its_job_is_requeued) {
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "true")), Errc::success);
   hear(MsgType::REQUEST_JOB_REQUEUE);
   EXPECT_EQ(controller_.types.at(controller_.types.size() - 2), MsgType::REQUEST_UPDATE_NODE);
-  EXPECT_EQ(drain_reason(), "Cannot launch jobs: cannot start /nonexistent: No such file or directory");
+  EXPECT_EQ(drain_reason(),
+            "Cannot launch jobs: cannot start /nonexistent: No such file or directory (resumes automatically)");
   EXPECT_EQ(controller_.last<wire::JobRequeue>(MsgType::REQUEST_JOB_REQUEUE).flags, wire::kRequeueUnstarted);
+}
+
+TEST_F(NodeFaultsTest, a_faulty_node_is_drained_before_it_registers) {
+  setup_.supervisor_program = "/bin/true";
+  controller_.types.clear();
+  start();
+  hear(MsgType::MESSAGE_NODE_REGISTRATION_STATUS, 2);
+  EXPECT_EQ(controller_.types, (std::vector{MsgType::REQUEST_UPDATE_NODE, MsgType::MESSAGE_NODE_REGISTRATION_STATUS}));
 }
 
 TEST_F(NodeFaultsTest, a_later_run_on_another_node_is_not_requeued) {

@@ -74,6 +74,8 @@ void Registration::register_node(Errc status) {
 
 io::Task<void> Registration::run(Registration& self) {
   self.running_ = true;
+  auto checking = self.readiness_.before_registration();
+  co_await checking;
   // A controller that hears of a reboot first has these jobs run again.
   std::vector<NodeJobPtr> ended;
   for (const auto& [job_id, job] : self.node_.jobs.all())
@@ -99,6 +101,15 @@ io::Task<void> Registration::run(Registration& self) {
         {{"code", code}, {"status", static_cast<int>(status)}});
   }
   self.running_ = false;
+  self.finished_.notify();
+  self.readiness_.after_registration();
+}
+
+io::Task<void> Registration::finished() {
+  while (running_) {
+    auto waiting = finished_.changed();
+    (void)co_await waiting;
+  }
 }
 
 }  // namespace flurm::noded

@@ -2,18 +2,21 @@
 #pragma once
 #include "noded/reporting/helpers.hpp"
 #include "noded/context/node_context.hpp"
+#include "noded/reporting/readiness.hpp"
 #include "wire/msg/node_registration.hpp"
 
 namespace flurm::noded {
 
 class Registration {
  public:
-  Registration(NodeContext& node, std::string version)
-      : node_(node), version_(std::move(version)), started_at_(io::now()) {}
+  Registration(NodeContext& node, Readiness& readiness, std::string version)
+      : node_(node), readiness_(readiness), version_(std::move(version)), started_at_(io::now()) {}
 
   /// Registers until the controller has answered. A call during another one makes that one register once more.
   /// status: 0, or why the node is in trouble.
   void register_node(Errc status = Errc::success);
+  /// Waits until no registration is under way.
+  io::Task<void> finished();
   bool registered() const { return registered_; }
   /// From now on the machine is said to have booted at this moment: features were set that need no reboot.
   /// The controller tells boots apart by their seconds.
@@ -26,6 +29,8 @@ class Registration {
  private:
   static io::Task<void> run(Registration& self);
   NodeContext& node_;
+  Readiness& readiness_;
+  Condition finished_{node_.loop};
   std::string version_;
   TimeS started_at_, booted_at_;
   NodeFeatures features_;

@@ -1,6 +1,9 @@
 // noded/resources/gpu_detection.cpp — see gpu_detection.hpp.
 #include "noded/resources/gpu_detection.hpp"
 
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
 #include <map>
 #include <numeric>
 
@@ -34,13 +37,19 @@ DetectedGpus detect_gpus(const std::string& how, std::uint32_t timeout_s, const 
   const auto response = run_device_helper({.driver = how, .timeout_s = timeout_s});
   if (!response) {
     report.warning("AutoDetect", response.error().text + "; using only the devices listed in File");
-    return {.driver = how == "full" ? "" : how};
+    return gpus_of_response(how, response);
   }
   for (const std::string& warning : response->warnings) report.warning("AutoDetect", warning);
   for (const auto& [index, error] : response->lost_gpus)
     log(Level::warn, "gres.gpu_not_told", {{"index", index}, {"error", error}});
   for (const std::string& instance : response->lost_instances)
     log(Level::warn, "gres.mig_without_file", {{"instance", instance}});
+  if (!response->driver.empty()) log(Level::info, "gres.gpus_found", {{"count", response->gpus.size()}});
+  return gpus_of_response(how, response);
+}
+
+DetectedGpus gpus_of_response(const std::string& how, const Result<exec::DeviceResponse>& response) {
+  if (!response) return {.driver = how == "full" ? "" : how, .error = response.error().text};
   if (response->driver.empty()) return {};
   std::vector<conf::NodeGres> gpus;
   for (const exec::DetectedGpu& gpu : response->gpus) {
@@ -57,8 +66,16 @@ DetectedGpus detect_gpus(const std::string& how, std::uint32_t timeout_s, const 
                     .files = gpu.files,
                     .unique_id = gpu.uuid});
   }
-  log(Level::info, "gres.gpus_found", {{"count", gpus.size()}});
   return {.driver = response->driver, .gpus = std::move(gpus)};
+}
+
+std::vector<exec::DeviceNumber> gpu_device_files() {
+  std::vector<exec::DeviceNumber> files;
+  for (const char* name : {"nvidia", "nvidia-caps/nvidia-cap", "dri/renderD", "neuron"})
+    for (const std::string& path : exec::matching_paths(fmt::format("/dev/{}[0-9]*", name)))
+      if (struct stat about{}; stat(path.c_str(), &about) == 0 && S_ISCHR(about.st_mode))
+        files.push_back({.major = major(about.st_rdev), .minor = minor(about.st_rdev)});
+  return files;
 }
 
 void map_to_cores(DetectedGpus& detected, const Hardware& hardware, std::vector<std::uint32_t> system_number) {

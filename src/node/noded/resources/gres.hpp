@@ -7,6 +7,7 @@
 
 #include "base/result.hpp"
 #include "conf/node_gres.hpp"
+#include "exec/device_filter.hpp"
 #include "wire/msg/gres.hpp"
 
 namespace flurm::noded {
@@ -35,6 +36,11 @@ struct NodeResources {
   std::vector<conf::NodeGres> records;
   std::vector<GresKind> kinds;  ///< in the order of GresTypes
   const GresKind* find(std::uint32_t plugin_id) const;
+  /// Null unless GresTypes has gpu.
+  const GresKind* gpus() const { return find(wire::gres_plugin_id("gpu")); }
+
+  std::string gpu_problem;                        ///< why indexes of GPUs cannot be relied on; empty: they can
+  std::vector<exec::DeviceNumber> unlisted_gpus;  ///< files that no job may open while the GPUs are unknown
 
   std::string gpu_driver;  ///< the value of AutoDetect that is in use
   bool can_read_gpus() const { return gpu_driver == "nvml" || gpu_driver == "rsmi"; }

@@ -232,13 +232,23 @@ std::vector<exec::DeviceNumber> denied_devices(const NodeResources& resources, s
   const auto number_of = [](const GresDevice& device) {
     return exec::DeviceNumber{.is_block = device.is_block, .major = device.major, .minor = device.minor};
   };
-  std::set<exec::DeviceNumber> denied;
+  std::set<exec::DeviceNumber> denied(resources.unlisted_gpus.begin(), resources.unlisted_gpus.end());
   for (const GresKind& kind : resources.kinds)
     for (const GresDevice& device : kind.devices) denied.insert(number_of(device));
   for (const GresHeld& each : held)
     for (const GresDevice& device : each.kind->devices)
       if (device.index < each.devices.size() && each.devices[device.index]) denied.erase(number_of(device));
   return {denied.begin(), denied.end()};
+}
+
+std::string unknown_gpus(const NodeResources& resources, std::span<const GresHeld> held) {
+  for (const GresHeld& each : held) {
+    if (each.kind->name != "gpu" && each.kind->name != "mps" && each.kind->name != "shard") continue;
+    if (!resources.gpu_problem.empty()) return resources.gpu_problem;
+    for (std::size_t index = each.kind->counts.size(); index < each.devices.size(); ++index)
+      if (each.devices[index]) return fmt::format("the node has not detected GPU {}", index);
+  }
+  return {};
 }
 
 std::vector<GresHeld> gres_of_prep(const NodeResources& resources, std::span<const wire::GresPrep> prep,

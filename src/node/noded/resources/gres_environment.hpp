@@ -33,6 +33,9 @@ std::vector<GresHeld> gres_of_prep(const NodeResources& resources, std::span<con
 /// one of them is enough.
 std::vector<exec::DeviceNumber> denied_devices(const NodeResources& resources, std::span<const GresHeld> held);
 
+/// Why the node cannot tell which devices the GPUs in `held` are; empty if it can.
+std::string unknown_gpus(const NodeResources& resources, std::span<const GresHeld> held);
+
 enum class GresFor : std::uint8_t { job, step };
 
 /// Sets or takes away CUDA_VISIBLE_DEVICES, SLURM_JOB_GPUS or SLURM_STEP_GPUS, SLURM_GPUS_ON_NODE,

@@ -17,6 +17,7 @@
 #include "noded/node_service.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
 #include "wire/msg/job_complete.hpp"
+#include "wire/msg/update_node.hpp"
 
 namespace flurm::noded::test {
 
@@ -51,7 +52,14 @@ class FakeController final : public Controllers {
     if (it == runs.end()) co_return std::nullopt;
     co_return it->second;
   }
+  io::Task<Result<NodeStatus>> node_status(std::string) override { co_return status; }
+  io::Task<Result<NodeStatus>> node_status_with_version(std::string) override { co_return status; }
   void record(const Outgoing& message) {
+    if (message.type == MsgType::REQUEST_UPDATE_NODE) {
+      const auto update = codec::unpack<wire::UpdateNode>(message.body(kVersion), kVersion).value();
+      status.state = NodeStatus::kIdle | (update.node_state & node_flag::drain);
+      status.reason = update.reason.value_or("");
+    }
     types.push_back(message.type);
     bodies[message.type].push_back(message.body(kVersion));
     heard.notify();
@@ -67,6 +75,7 @@ class FakeController final : public Controllers {
   std::size_t count(MsgType type) { return bodies[type].size(); }
 
   int silences = 0;
+  NodeStatus status{.is_known = true, .state = NodeStatus::kIdle};
   std::map<MsgType, std::uint32_t> answers;
   std::map<std::uint32_t, JobRun> runs;
   std::vector<MsgType> types;
@@ -140,6 +149,7 @@ class NodeWorld : public testing::Test {
     start();
   }
   void TearDown() override {
+    stop_checks();
     for (const auto& [id, job] : node_->jobs.all()) {
       for (const auto& [step, link] : job->steps) kill(static_cast<pid_t>(link->state().supervisor_pid), SIGKILL);
       kill_orphans(setup_.facts, id, uid_);
@@ -149,11 +159,19 @@ class NodeWorld : public testing::Test {
 
   /// A daemon: the first one, or one after a restart.
   void start() {
+    stop_checks();
     node_ = new NodeContext(loop_, children_, setup_, controller_, clients_, nodes_, credentials_);
     node_->spares = &spares_;
     service_ = new NodeService(*node_, "test", {[] {}, [](const wire::ConfigResponse&) {}, [] {}});
     auto starting = service_->start();
     run(std::move(starting));
+  }
+  /// Their timer must not outlive the loop.
+  void stop_checks() {
+    if (service_ == nullptr) return;
+    Readiness& readiness = service_->faults().readiness();
+    readiness.stop();
+    until([&] { return !readiness.is_watching(); });
   }
   /// SIGKILL, as far as the supervisors can tell. What the old daemon waited for stays unanswered.
   void crash() {
