@@ -116,6 +116,11 @@ class Addresses(unittest.TestCase):
                 connection.sendall(b"GET /livez HTTP/1.1\r\n\r\n")
                 self.assertNotIn(b"HTTP", connection.recv(100))
 
+    def test_the_same_in_topology_param(self):
+        with Addressed("SlurmctldHost=head", "TopologyParam=NoInAddrAny,NoCtldInAddrAny") as c:
+            for port in c.port, c.port + 10:
+                self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", port))
+
     def test_ipv6(self):
         # Without another address than ::1, Slurm's commands resolve no name to IPv6.
         subprocess.run(["ip", "address", "add", "fd00::1", "dev", "lo"], check=True)

@@ -2,6 +2,7 @@
 
 import pathlib
 import re
+import subprocess
 import unittest
 
 from harness.configured import Configured
@@ -27,10 +28,24 @@ def edited(*pairs, **options):
 
 class Daemons(unittest.TestCase):
     def test_pid_files(self):
-        with Configured() as c:
-            for name, program in ("slurmctld", "flurmctld"), ("n1", "flurmnd"):
+        with Configured(accounting=True) as c:
+            for name, program in ("slurmctld", "flurmctld"), ("n1", "flurmnd"), ("slurmdbd", "flurmdbd"):
                 pid = c.read(f"{c.dir}/run/{name}.pid").strip()
                 self.assertEqual(c.read(f"/proc/{pid}/comm"), program + "\n")
+
+    def test_log_level_and_sack_of_the_accounting_daemon(self):
+        with Configured() as c:
+            c.write("slurm.key", "k" * 32, secret=True)
+            c.run("mount", "-t", "tmpfs", "none", "/run")
+            for starts, (option, serves) in enumerate((("disable_sack", False), ("ttl=60", True)), 1):
+                c.write_sqlite_dbd_conf()
+                c.run("sed", "-i", f"/^AuthInfo/cAuthType=auth/slurm\\nAuthInfo={option}\\nDebugLevel=verbose",
+                      c.dir + "/etc/slurmdbd.conf")
+                daemon = c.spawn(c.bin + "/flurmdbd", "-D", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                wait_for(lambda: c.log("slurmdbd").count(" dbd.ready ") == starts, 30, "the start")
+                self.assertEqual("verbose sack.serves " in c.log("slurmdbd"), serves)
+                c.stop("slurmdbd")
+                daemon.wait(30)
 
     def test_slurmd_port(self):
         with edited((r" (Port=\d+)\n", r"\nSlurmd\1\n")) as c:

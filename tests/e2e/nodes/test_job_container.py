@@ -53,6 +53,8 @@ class JobContainer(ClusterTest):
         wait_for(lambda: not self.c.spaces("n1") and not self.c.spaces("n2"), 20, "the end of the jobs' directories")
 
     def test_steps_of_a_job_share_what_others_do_not_see(self):
+        for directory in "/tmp", "/dev/shm":  # so that a failure does not fail later runs too
+            self.addCleanup(pathlib.Path(directory, "flurm-own").unlink, missing_ok=True)
         job = self.c.submit("-N2", "-o", "out", user=USER, script="""
             echo mine > /tmp/flurm-own; echo shm > /dev/shm/flurm-own; stat -c %U:%a /tmp
             srun -N1 -n1 -w $SLURMD_NODENAME cat /tmp/flurm-own /dev/shm/flurm-own

@@ -4,7 +4,7 @@ import subprocess
 import unittest
 
 from harness.configured import Configured
-from harness.slurm_site import main
+from harness.slurm_site import main, wait_for
 
 USER, OTHER = "daemon", "bin"
 ONE_REQUEST = "scontrol", "-v", "show", "licenses"
@@ -34,6 +34,12 @@ class RateLimits(unittest.TestCase):
             self.assertEqual([accepted(c, user, 6) for user in ("root", "slurm", USER, OTHER)], [6, 6, 3, 6])
             c.wait_log("slurmctld", "rpc.rate_limit_table_full")
             self.assertEqual(c.log("slurmctld").count("rpc.rate_limited"), 1)
+
+    def test_refill_rate(self):
+        with limited("rl_bucket_size=4,rl_refill_rate=4,rl_refill_period=8") as c:
+            wait_for(lambda: not accepted(c, USER, 1), 60, "an empty bucket")
+            wait_for(lambda: accepted(c, USER, 1), 60, "the refill")
+            self.assertEqual(accepted(c, USER, 3), 3)
 
     def test_old_clients_are_delayed(self):
         with limited("rl_bucket_size=1,rl_refill_rate=1") as c:
