@@ -80,7 +80,7 @@ void extra(std::string_view text) {
 }
 
 void container(std::string_view text) {
-  std::ignore = noded::container_config(text, "/bundle", {"script"}, {"A=1"}, true);
+  std::ignore = noded::container_config(text, "/bundle", {.terminal = true, .disabled_hooks = {"prestart"}});
 }
 
 void http_head(std::string_view text) {

@@ -156,6 +156,16 @@ class Addresses(unittest.TestCase):
                         flurm_extra="Controllers=localhost\nControllerName=localhost\nLinkTls=require") as c):
             c.wait_state(c.submit(), "COMPLETED")
 
+    def test_controller_name_and_cookie(self):
+        """The host's own name is not in the list, and TLS needs the secret."""
+        with Addressed("SlurmctldHost=head") as c:
+            c.stop("slurmctld")
+            c.write("flurm.conf", secret=True, text=f"RaDataDir={c.dir}/flurm/new\nHttpPort=0\nMetricsPort=0\n"
+                    f"Controllers=127.0.0.8:{c.raft_port},127.0.0.9:{c.raft_port + 4},127.0.0.10:1\n"
+                    f"ControllerName=127.0.0.9\nLinkTls=require\nCookie={'x' * 32}\n")
+            c.spawn("flurmctld", "-D", "-c", stderr=subprocess.DEVNULL)
+            wait_for(lambda: f":{c.raft_port + 4} " in c.run("ss", "-ltn"), 30, "the second controller's port")
+
     def test_slurmctld_addr(self):
         with Addressed("SlurmctldHost=head(198.51.100.1)", "SlurmctldAddr=127.0.0.7") as c:  # no route to the first
             c.wait_state(c.submit(), "COMPLETED")

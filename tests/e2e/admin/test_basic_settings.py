@@ -47,6 +47,11 @@ class Daemons(unittest.TestCase):
                 c.stop("slurmdbd")
                 daemon.wait(30)
 
+    def test_state_directory(self):
+        with Configured() as c:
+            c.submit("-H", "-Jfound-in-the-log")
+            self.assertTrue(c.run("grep", "-rl", "found-in-the-log", c.dir + "/flurm/ra"))
+
     def test_slurmd_port(self):
         with edited((r" (Port=\d+)\n", r"\nSlurmd\1\n")) as c:
             self.assertEqual(c.run("srun", "echo", "ran"), "ran\n")
@@ -97,6 +102,13 @@ class Jobs(unittest.TestCase):
             self.assertIn("remark", c.run("sacct", "-j", job, "-oComment"))
             self.assertIn("in the script", c.run("sacct", "-j", job, "--batch-script"))
             self.assertIn("IN_THE=environment", c.run("sacct", "-j", job, "--env-vars"))
+
+    def test_a_container_that_remains_is_killed(self):
+        oci = 'RunTimeRun=true\nRunTimeQuery=true\nRunTimeKill="touch {work}/killed"\nRunTimeDelete=true\n'
+        with Configured(files={"oci.conf": oci}) as c:
+            c.run("tee", "config.json", stdin='{"root": {"path": "files"}, "process": {"args": ["sh"]}}')
+            c.run("srun", "--container=" + c.work, "true")
+            wait_for(pathlib.Path(c.work, "killed").exists, 20, "RunTimeKill")
 
     def test_track_wckey(self):
         with Configured("TrackWCKey=yes", accounting=True) as c:

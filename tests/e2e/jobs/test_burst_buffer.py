@@ -208,7 +208,7 @@ class BurstBuffers(unittest.TestCase):
             first = c.ask("#BB_LUA capacity=8KiB pool=fast", "-J", "big", "-w", "n1")
             huge, second = c.ask("#BB_LUA capacity=1GB pool=fast"), c.ask()
             after = c.submit("-d", "afterburstbuffer:" + first)
-            wait_for(lambda: c.calls(first).count("test_data_in") > 1, 60, "a second look at the files")
+            wait_for(lambda: c.calls(first).count("test_data_in") > 4, 50, "polls more often than by default")
             self.assertEqual(["PENDING", "BurstBufferResources", "pending"], c.shown(second))
             self.assertIn("JobID=" + first, c.burst(user="nobody"))
             self.assertNotIn("JobID", c.burst(user="daemon"))

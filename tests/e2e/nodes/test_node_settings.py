@@ -263,17 +263,18 @@ class Steps(unittest.TestCase):
 
     def test_gres_flags(self):
         gres = ("Name=gpu MultipleFiles=/dev/null,/dev/zero Flags=intel_gpu_env,opencl_env\nName=gpu File=/dev/full\n"
-                "Name=shard Count=4 Flags={}\nName=seat Count=2 Flags=CountOnly\n")
-        for sharing, state in (("one_sharing", "PENDING"), ("all_sharing", "COMPLETED")):
-            c = Configured("GresTypes=gpu,shard,seat", "DebugFlags=Gres", files={"gres.conf": gres.format(sharing)})
-            c.hardware = lambda: "CPUs=4 Gres=gpu:2,shard:4,seat:2"
+                "Name={} Count=4 Flags={}\nName=seat Count=2 Flags=CountOnly\n")
+        for kind, sharing, state in (("shard", "one_sharing", "PENDING"), ("mps", "all_sharing", "COMPLETED")):
+            c = Configured(f"GresTypes=gpu,{kind},seat", "DebugFlags=Gres",
+                           files={"gres.conf": gres.format(kind, sharing)})
+            c.hardware = lambda: f"CPUs=4 Gres=gpu:2,{kind}:4,seat:2"
             with self.subTest(sharing), c:
                 shown = c.run("srun", "--gres=gpu:2,seat:2", "env")
                 self.assertEqual(sorted(re.findall("^(ZE_AFFINITY|GPU_DEVICE|CUDA_VISIBLE)", shown, re.M)),
                                  ["GPU_DEVICE", "ZE_AFFINITY"])
                 c.wait_log("slurmctld", " trace.gres ")
-                c.running("--gres=shard:2")
-                second = c.submit("--gres=shard:2")
+                c.running(f"--gres={kind}:2")
+                second = c.submit(f"--gres={kind}:2")
                 c.wait_reason(second, "Resources") if state == "PENDING" else c.wait_state(second, state)
 
     def test_gpus_are_chosen_by_their_links(self):
