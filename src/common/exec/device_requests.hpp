@@ -23,7 +23,7 @@ struct DeviceRequest {
   DeviceTask task = DeviceTask::detect;
   std::string driver;  ///< a value of AutoDetect, "cpu" or "ipmi"
   std::string file;
-  std::uint32_t timeout_s = 30;  ///< flurmdev dies if the task, or one reading, takes longer
+  std::uint32_t timeout_s = 30;       ///< flurmdev dies if the task, or one reading, takes longer
   std::uint32_t first_timeout_s = 0;  ///< if longer, for the reading that opens the driver
   std::uint32_t interval_s = 1;
   bool extrapolates = false;

@@ -1,4 +1,4 @@
-"""Settings that other tests use only with their default, or beside others that imply them. Each has another value here."""
+"""Settings that other tests use only with their default, or beside others that imply them. Each has another value."""
 
 import pathlib
 import re

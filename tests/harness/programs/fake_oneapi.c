@@ -6,7 +6,12 @@
 
 #include "fake_device.h"
 
-enum { UNINITIALIZED = 0x78000001, UNSUPPORTED_FEATURE = 0x78000003, INVALID_ARGUMENT = 0x78000004, FIRST_SYSMAN = 100 };
+enum {
+  UNINITIALIZED = 0x78000001,
+  UNSUPPORTED_FEATURE = 0x78000003,
+  INVALID_ARGUMENT = 0x78000004,
+  FIRST_SYSMAN = 100
+};
 
 /* Slurm's plugin does not set the types of its structures. */
 static int has_type(const uint32_t* structure, uint32_t type) {

@@ -33,7 +33,8 @@ int rsmi_dev_busy_percent_get(uint32_t gpu, uint32_t* percent) {
   return *percent = uses_of(gpu, uses) ? 100 : 0, 0;
 }
 
-/* A process that Driver.use() does not name for a GPU is denied it by its cgroup, so the kernel has no files for the two. */
+/* A process that Driver.use() does not name for a GPU is denied it by its cgroup, so the kernel has no files for the
+ * two. */
 static bool use_of(uint32_t gpu, uint32_t pid, struct use* out) {
   struct use uses[PROCESSES_MAX];
   for (unsigned i = uses_of(gpu, uses); i-- > 0;)
