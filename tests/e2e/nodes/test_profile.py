@@ -95,12 +95,13 @@ class Profile(ClusterTest):
     def test_https(self):
         cluster = ProfiledCluster(1, self.extra)
         cluster.tls, certificate = loopback_tls(cluster.folder)
-        trusted = cluster.folder + "/trusted.pem"
+        os.mkdir(cluster.folder + "/other")
+        _, trusted = loopback_tls(cluster.folder + "/other")
         with mock.patch.dict(os.environ, SSL_CERT_FILE=trusted), cluster as c:
             c.run("srun", "--profile=task", "sleep", "1.5")
             wait_for(lambda: "cannot verify the certificate" in c.log("n1"), 20, "the error")
             self.assertEqual(c.database.requests, [])
-            os.link(certificate, trusted)
+            os.replace(certificate, trusted)
             c.run("srun", "--profile=task", "sleep", "1.5")
             wait_for(lambda: c.database.requests, 20, "samples")
 

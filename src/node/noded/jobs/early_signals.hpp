@@ -17,6 +17,7 @@ struct EarlySignal {
   std::optional<std::uint32_t> user;    ///< the sender, who has to be the step's owner; none for root and SlurmUser
   std::optional<std::uint16_t> signal;  ///< none for REQUEST_TERMINATE_TASKS
   TimeS created_by;                     ///< a step with a later credential belongs to a later run
+  bool is_success = false;              ///< KILL_NO_SIG_FAIL
 };
 
 class EarlySignals {

@@ -276,7 +276,7 @@ bool JobTerminator::may_signal(const NodeJob& job, std::uint32_t uid) const {
 }
 
 void JobTerminator::keep_if_early(std::uint32_t job_id, std::uint32_t step_id, std::optional<std::uint16_t> signal,
-                                  std::uint32_t uid) {
+                                  std::uint32_t uid, bool is_success) {
   constexpr std::int64_t kSkewMaxS = 300;  // as MUNGE allows
   if (signal == 0 || step_id == kBatchStep || step_id == kExternStep || step_id == kNoVal32) return;
   const NodeJobPtr job = node_.jobs.find(job_id);
@@ -288,7 +288,8 @@ void JobTerminator::keep_if_early(std::uint32_t job_id, std::uint32_t step_id, s
                       .step_id = step_id,
                       .user = node_.may_command(uid) ? std::nullopt : std::optional(uid),
                       .signal = signal,
-                      .created_by = io::now() + (may_be_late ? 0 : kSkewMaxS)});
+                      .created_by = io::now() + (may_be_late ? 0 : kSkewMaxS),
+                      .is_success = is_success});
 }
 
 void JobTerminator::deliver_early_signals(const NodeJob& job, std::uint32_t step_id, TimeS created_at) {
@@ -296,6 +297,7 @@ void JobTerminator::deliver_early_signals(const NodeJob& job, std::uint32_t step
   const auto step = job.steps.find(step_id);
   if (step == job.steps.end() || step->second->over()) return;
   for (const EarlySignal& early : signals) {
+    if (early.is_success) step->second->signals_succeed = true;
     if (!early.signal) {
       io::spawn(order_end(step->second, {}));
       continue;
@@ -315,9 +317,11 @@ io::Task<Errc> JobTerminator::signal(wire::CancelTasks request, std::uint32_t ui
   const bool in_prolog = job && job->prolog == NodeJob::Prolog::running;
   // flurmctld repeats a signal that meets the prolog, and only a fatal one may be delivered twice.
   if (!whole && !batch_only && (!in_prolog || request.signal == SIGKILL || request.signal == exec::kSignalTermKill)) {
-    if (!steps_only) keep_if_early(job_id, request.step_id.step_id, request.signal, uid);
+    const bool is_success = request.flags & kill_flag::no_sig_fail;
+    if (!steps_only) keep_if_early(job_id, request.step_id.step_id, request.signal, uid, is_success);
     if (steps_only && job)
-      for (const std::uint32_t step_id : job->steps_launching) keep_if_early(job_id, step_id, request.signal, uid);
+      for (const std::uint32_t step_id : job->steps_launching)
+        keep_if_early(job_id, step_id, request.signal, uid, is_success);
   }
   if (!job) co_return Errc::invalid_job_id;
   if (in_prolog) co_return Errc::transition_state_no_update;

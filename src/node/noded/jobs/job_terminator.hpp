@@ -46,7 +46,8 @@ class JobTerminator {
   std::uint32_t grace_s() const;
   io::Task<Errc> epilog(NodeJobPtr job, wire::KillJob order);
   bool may_signal(const NodeJob& job, std::uint32_t uid) const;
-  void keep_if_early(std::uint32_t job_id, std::uint32_t step_id, std::optional<std::uint16_t> signal, std::uint32_t uid);
+  void keep_if_early(std::uint32_t job_id, std::uint32_t step_id, std::optional<std::uint16_t> signal, std::uint32_t uid,
+                     bool is_success = false);
 
   NodeContext& node_;
   Reporter& reporter_;

@@ -96,6 +96,16 @@ TEST_F(TaskLaunchTest, a_signal_that_overtakes_the_launch_is_delivered) {
   }
 }
 
+TEST_F(TaskLaunchTest, an_early_signal_that_is_no_failure_stays_so) {
+  const wire::LaunchTasks order = step(3, "sleep 100");
+  wire::CancelTasks signal{.step_id = order.step_id, .signal = SIGKILL};
+  signal.flags = kill_flag::no_sig_fail;
+  (void)rc(MsgType::REQUEST_SIGNAL_TASKS, signal);
+  EXPECT_EQ(launch_step(order, uid_), Errc::success);
+  hear(MsgType::REQUEST_STEP_COMPLETE);
+  EXPECT_EQ(controller_.last<wire::StepComplete>(MsgType::REQUEST_STEP_COMPLETE).step_rc, 0u);
+}
+
 TEST_F(TaskLaunchTest, an_early_signal_of_another_user_is_not) {
   const wire::LaunchTasks order = step(3, "sleep 0.2");
   (void)rc(MsgType::REQUEST_SIGNAL_TASKS, wire::CancelTasks{.step_id = order.step_id, .signal = SIGKILL}, uid_ + 1);
