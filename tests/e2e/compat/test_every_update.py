@@ -1,6 +1,6 @@
 """Every key of `scontrol update` for jobs, nodes and partitions, with right and wrong values, on our controller and on Debian's
 with the same configuration: what is said, the exit code, and what is shown afterwards. What may differ is named here with the
-reason, and in docs/reference/compatibility.md."""
+reason, and in docs/reference/differences.md."""
 
 import re
 

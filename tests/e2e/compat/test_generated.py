@@ -68,7 +68,7 @@ class Generated(unittest.TestCase):
 
 class Harness(unittest.TestCase):
     def test_manual_has_the_table(self):
-        page = pathlib.Path(ROOT, "docs/reference/compatibility.md")
+        page = pathlib.Path(ROOT, "docs/reference/differences.md")
         table = re.search(r"intended\.py -->\n\n((\|.*\n)+)", page.read_text())[1]
         if RECORD:
             page.write_text(page.read_text().replace(table, intended.markdown()))

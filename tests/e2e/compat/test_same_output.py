@@ -1,6 +1,6 @@
 """What Slurm's clients print about our cluster and about one of Debian's slurmctld and slurmd with the same
 configuration and the same jobs, field by field. Fields that may differ are named here with the reason, and in
-docs/reference/compatibility.md."""
+docs/reference/differences.md."""
 
 import re
 import shutil

@@ -22,7 +22,7 @@ GPUS = ("--gpus=4", "--gpus=3", "--gpus-per-node=2", "--gpus-per-task=1", "--gpu
 SIZES = ("", "-n1", "-n4", "-N2", "-N2-3", "-N2 -n4", "--ntasks-per-node=2")
 PAIRS = [f"{a} {b}" for a, b in itertools.combinations(GPUS, 2) if a.split("=")[0] != b.split("=")[0]]
 GPU_OPTIONS += [f"{gpus} {size}".strip() for gpus in (*GPUS, *PAIRS) for size in SIZES]
-# Slurm 22.05 refuses these (docs/reference/compatibility.md).
+# Slurm 22.05 refuses these (docs/reference/differences.md).
 OURS = {"--gpus-per-task=1 --gpus-per-socket=1 --sockets-per-node=2 -n4": "using 4 processors on nodes n[1-2]",
         "--gpus-per-task=2 --gpus-per-socket=2 --sockets-per-node=1 -n4": "using 4 processors on nodes n[1-2]"}
 

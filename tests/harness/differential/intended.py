@@ -1,4 +1,4 @@
-"""The intended differences from Slurm. docs/reference/compatibility.md is generated from this table.
+"""The intended differences from Slurm. docs/reference/differences.md is generated from this table.
 
 An entry needs a reason why FLURM's result is the better one, or why Slurm's depends on timing, and it states
 the result that FLURM must give. A fault of FLURM does not belong here.
