@@ -162,7 +162,8 @@ class Elasticsearch(unittest.TestCase):
     def test_certificates_are_checked_and_a_wrong_address_is_told(self):
         cluster = indexing("ftp://127.0.0.1/x")
         context, certificate = loopback_tls(cluster.folder)
-        trusted = cluster.folder + "/trusted.pem"
+        os.mkdir(cluster.folder + "/other")
+        _, trusted = loopback_tls(cluster.folder + "/other")
         with mock.patch.dict(os.environ, SSL_CERT_FILE=trusted), Index(context) as index, cluster as c:
             c.submit("-Jkept")
             logged(c, "invalid JobCompLoc: expected a URL")
