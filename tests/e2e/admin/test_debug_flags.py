@@ -7,6 +7,7 @@ import unittest
 from harness import debian13
 from harness.accounted import Accounted
 from harness.cluster import Cluster, main, wait_for
+from harness.configured import Configured
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 CONTROLLER = {
@@ -14,8 +15,7 @@ CONTROLLER = {
     "Dependency": "trace.dependency", "Hetjob": "trace.component", "License": "trace.licenses", "Network": "rpc.frame",
     "NetworkRaw": "rpc.raw", "NodeFeatures": "trace.features", "Priority": "trace.priority", "Protocol": "rpc.handled",
     "Reservation": "trace.reservation", "Script": "script.ended", "SelectType": "trace.share", "Steps": "step.created",
-    "TraceJobs": "trace.job", "Trigger": "trace.trigger", "Data": "log.flag_logs_nothing",
-    "AuditRPCs": "rpc.request"}
+    "TraceJobs": "trace.job", "Trigger": "trace.trigger", "Data": "log.flag_logs_nothing"}
 NODE = {"Cgroup": "noded.cgroup", "CPU_Bind": "noded.cpu_bind", "JobAccountGather": "noded.usage", "MPI": "noded.mpi"}
 ACCOUNTING = {"DB_Job": "db.job", "DB_Step": "db.step", "DB_Query": "db.query", "AuditRPCs": "rpc.request",
               "NoSuch": "log.unknown_flag"}
@@ -37,6 +37,12 @@ class DebugFlags(unittest.TestCase):
                     wait_for(lambda: f" {event} " in c.log(daemon), 60, event)
             self.assertNotIn(" db.qos ", c.log("flurmdbd"))
             c.run("scancel", "-u", "root")
+
+    def test_audit_of_requests(self):
+        """Older clients reject this flag."""
+        with Configured("DebugFlags=AuditRPCs", release="24.11") as c:
+            c.run("sdiag")
+            c.wait_log("slurmctld", " rpc.request type=REQUEST_STATS_INFO ")
 
     def test_scontrol(self):
         with Cluster(2) as c:
