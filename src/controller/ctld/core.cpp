@@ -8,6 +8,7 @@
 #include "daemon/authentication.hpp"
 #include "daemon/communication.hpp"
 #include "exec/plugstack.hpp"
+#include "conf/restart_settings.hpp"
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/audit/config_changes.hpp"
 #include "handlers/request_table.hpp"
@@ -94,6 +95,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                    end(fail(Errc::timed_out, "timed out waiting for the announced removal of this controller"));
                }),
       ready_(loop_) {
+  config_at_start_ = controller_.config;
   controller_.config_file = setup.config_file;
   controller_.member_name = membership_.own().name;
   controller_.give_up = [this](Error why) { loop_.post([this, why] { end(fail(why)); }); };
@@ -650,6 +652,10 @@ io::Task<Result<void>> Core::propose_configuration(bool at_start, std::shared_pt
   if (!topologies) co_return std::unexpected(topologies.error());
   state::Configure command = configure_command(*controller_.config, controller_.slurm_user, std::move(*topologies));
   const auto current = replica_.snapshot();
+  if (const std::string& stored = current->settings.cluster_name;
+      stored != command.settings.cluster_name && !current->active.empty())
+    log(Level::error, "ctld.cluster_renamed",
+        {{"from", stored}, {"to", command.settings.cluster_name}, {"running_jobs", current->active.size()}});
   command.settings.digest = configuration_digest(command, current->format);
   command.keep_updates = at_start;
   command.audit_limits = state::audit::Limits{flurm_conf_.audit_retention_s, flurm_conf_.audit_max_size_mib};
@@ -687,6 +693,10 @@ io::Task<Result<void>> Core::reread(bool checks_books) {
   if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
     if (const auto known = check_partition_qos(*loaded->config, *state->books); !known)
       co_return fail(known.error().code, "{}; the previous configuration remains in effect", known.error().text);
+  if (loaded->config->cluster_name != controller_.config->cluster_name)
+    co_return fail(Errc::einval, "a new ClusterName needs a restart; the previous configuration remains in effect");
+  const std::string outdated = settings_needing_restart(*config_at_start_, *loaded->config, conf::Reader::controller);
+  if (!outdated.empty()) log(Level::warn, "ctld.restart_needed", {{"settings", outdated}});
   controller_.config = loaded->config;
   controller_.files = std::move(loaded->files);
   read_cgroup_conf();

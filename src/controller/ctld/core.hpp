@@ -164,6 +164,7 @@ class Core final : private ControllerProcess {
 
   io::Loop& loop_;
   conf::FlurmConf flurm_conf_;
+  std::shared_ptr<const conf::Config> config_at_start_;
   Membership membership_;
   const replog::RaftOptions log_sizes_;
   const replog::Wire log_wire_;

@@ -16,6 +16,7 @@
 #include "auth/authenticator.hpp"
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "conf/restart_settings.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/communication.hpp"
 #include "daemon/notify.hpp"
@@ -115,6 +116,7 @@ class Service {
     FLURM_TRY(server_, rpc::Server::listen(loop_, *authenticator_, server, [this](rpc::Request request) {
                 return service_.handle(std::move(request));
               }));
+    plugins_at_start_ = spank_plugins(node_.setup.settings);
     FLURM_TRY(node_.spank, spank_.start(spank_program(options_.supervisor_program), node_.setup.settings));
     spank_.watch(children_);
     const daemon::Signals signals(loop_, {.end = [this] { stop(); },
@@ -195,18 +197,25 @@ class Service {
     auto loaded = std::make_shared<Result<LoadedNode>>(load_node(options_, problems));
     log_problems(problems);
     if (*loaded) daemon::reread_keys(*authenticator_);
-    return [this, loaded] { apply(std::move(*loaded)); };
+    const auto plugins = *loaded ? spank_plugins((*loaded)->setup.settings) : std::vector<std::string>();
+    return [this, loaded, plugins] { apply(std::move(*loaded), plugins); };
   }
 
   void configure_lookups() {
     node_.users.configure(node_.setup.config.group_time, daemon::lookup_timeout_ms(node_.setup.config.msg_timeout));
   }
 
-  void apply(Result<LoadedNode> loaded) {
+  void apply(Result<LoadedNode> loaded, const std::vector<std::string>& plugins) {
     if (!loaded) {
       log(Level::error, "noded.reconfigure_failed", {{"error", loaded.error().text}});
       return;
     }
+    std::string outdated = conf::settings_needing_restart(config_at_start_, loaded->setup.config, conf::Reader::node);
+    if (plugins != plugins_at_start_) {
+      outdated += outdated.empty() ? "plugstack.conf" : ",plugstack.conf";
+      node_.spank = {.prolog = !plugins.empty(), .epilog = !plugins.empty()};  // only loading them would tell
+    }
+    if (!outdated.empty()) log(Level::warn, "noded.restart_needed", {{"settings", outdated}});
     // Where jobs are kept cannot move under them.
     loaded->setup.settings.spool_directory = node_.setup.settings.spool_directory;
     node_.setup = std::move(loaded->setup);
@@ -302,6 +311,8 @@ class Service {
   std::uint16_t port_;
   bool accept_replayed_;
   NodeContext node_;
+  const conf::Config config_at_start_ = node_.setup.config;
+  std::vector<std::string> plugins_at_start_;
   rpc::Forwarder forwarder_;
   NodeService service_;
   std::unique_ptr<rpc::Server> server_;

@@ -59,6 +59,13 @@ bool has_spank_plugins(const StepSettings& settings) {
   return !entries || !entries->empty();  // what cannot be read is for the plugins' program to complain about
 }
 
+std::vector<std::string> spank_plugins(const StepSettings& settings) {
+  std::vector<std::string> problems, plugins;
+  if (const auto entries = exec::read_plugstack(settings.plugstack, problems))
+    for (const exec::PlugstackEntry& entry : *entries) plugins.push_back(entry.plugin);
+  return plugins;
+}
+
 std::string spank_program(const std::string& supervisor) {
   return supervisor.substr(0, supervisor.rfind('/') + 1) + "flurmspank";
 }

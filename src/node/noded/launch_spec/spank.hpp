@@ -24,6 +24,9 @@ bool has_spank_plugins(const StepSettings& settings);
 /// Beside flurmstepd, `supervisor`.
 std::string spank_program(const std::string& supervisor);
 
+/// The plugins that plugstack.conf names. Blocks.
+std::vector<std::string> spank_plugins(const StepSettings& settings);
+
 // What the plugins of a step may ask about.
 exec::StepSpank spank_of(const wire::BatchJobLaunch& job, const exec::StepLaunch& plan, const NodeFacts& facts,
                          const StepSettings& settings);

@@ -1,0 +1,15 @@
+// conf/restart_settings.hpp — the settings of slurm.conf that a running daemon cannot change.
+#pragma once
+#include <cstdint>
+#include <string>
+
+#include "conf/config.hpp"
+
+namespace flurm::conf {
+
+enum class Reader : std::uint8_t { controller, node };
+
+/// A comma list of those that differ from what the daemon has started with; empty if none does.
+std::string settings_needing_restart(const Config& at_start, const Config& now, Reader reader);
+
+}  // namespace flurm::conf
