@@ -13,6 +13,7 @@
 #include "conf/plugin_files.hpp"
 #include "conf/profile_conf.hpp"
 #include "conf/resources_conf.hpp"
+#include "conf/retry_options.hpp"
 #include "conf/slurm_conf.hpp"
 #include "conf/topology.hpp"
 #include "dbd/slurmdbd/slurm_archive.hpp"
@@ -178,18 +179,21 @@ void reservations(std::string_view text) {
   std::ignore = workload::read_reservations(text, kUtcZone, notes);
 }
 
+void directives(std::string_view text) {
+  conf::RetryOptions options;
+  std::ignore = conf::read_retry_directives(text);
+  std::ignore = conf::read_retry_variable(text, options);
+  std::ignore = conf::parse_retry_default(text);
+}
+
 using Parser = void (*)(std::string_view);
-constexpr std::pair<std::string_view, Parser> kParsers[] = {{"dependency", dependency},
-                                                            {"array", array},
-                                                            {"constraint", constraint},
-                                                            {"container", container},
-                                                            {"http", http_head},
-                                                            {"configuration", configuration},
-                                                            {"archive", archive},
-                                                            {"extra", extra},
-                                                            {"jobs", jobs},
-                                                            {"accounts", accounts},
-                                                            {"reservations", reservations}};
+constexpr std::pair<std::string_view, Parser> kParsers[] = {
+    {"dependency", dependency}, {"array", array},
+    {"constraint", constraint}, {"container", container},
+    {"http", http_head},        {"configuration", configuration},
+    {"archive", archive},       {"extra", extra},
+    {"directives", directives}, {"jobs", jobs},
+    {"accounts", accounts},     {"reservations", reservations}};
 
 Parser chosen_parser() {
   const char* wanted = std::getenv("FLURM_PARSER");

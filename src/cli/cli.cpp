@@ -217,8 +217,15 @@ void observing_commands(CLI::App& app, int& status) {
     return [&status, path, leader_first] { status = report(print_report(options, path, leader_first)); };
   };
   auto* explain = add(app, "explain", "explain why a job is pending or failed, and how it used its resources");
-  explain->add_option("JOB", job, "job ID, such as 12, 12_3 or 12+1")->required();
-  explain->callback([&] { status = report(explain_job(options, job)); });
+  explain->add_option("JOB", job, "job ID, such as 12, 12_3 or 12+1");
+  static std::string explained_node;
+  explain->add_option("--node", explained_node, "list the latest attempts of jobs on this node instead")
+      ->type_name("NAME")
+      ->excludes("JOB");
+  explain->callback([&] {
+    if (job.empty() && explained_node.empty()) throw CLI::RequiredError("JOB");
+    status = report(explained_node.empty() ? explain_job(options, job) : explain_node(options, explained_node));
+  });
   static WebCommand web;
   auto* link = app.add_subcommand("web", "print a link that signs you in to the web UI");
   link->add_option("--dir", web.local_dir, "directory of a local cluster")->type_name("DIR");

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/hostlist.hpp"
 #include "cli/control.hpp"
 #include "fmt/ranges.h"
 
@@ -43,7 +44,15 @@ Result<void> explain_job(const ObserveOptions& options, const std::string& job) 
   if (named.empty() || named.find_first_not_of("0123456789_+") != named.npos)
     return fail(Errc::einval,
                 "'{}' is not a valid job ID; use 12, 12_3 (array task) or 12+1 (heterogeneous job component)", job);
-  return print_report(options, "/api/jobs/" + named + "/explain", false);
+  Result<void> explained = print_report(options, "/api/jobs/" + named + "/explain", false);
+  if (explained || explained.error().code != Errc::error) return explained;
+  const bool is_purged = explained.error().text.contains("not found");
+  return is_purged && print_report(options, "/api/jobs/" + named + "/attempts", false) ? Result<void>() : explained;
+}
+
+Result<void> explain_node(const ObserveOptions& options, const std::string& node) {
+  if (!valid_host_name(node)) return fail(Errc::einval, "--node: '{}' is not the name of a node", node);
+  return print_report(options, "/api/nodes/" + node + "/attempts", false);
 }
 
 int check_health(const ObserveOptions& options) {

@@ -18,6 +18,7 @@ struct ObserveOptions {
 Result<void> print_report(const ObserveOptions& options, const std::string& path, bool leader_first,
                           const std::string& parameters = "");
 Result<void> explain_job(const ObserveOptions& options, const std::string& job);
+Result<void> explain_node(const ObserveOptions& options, const std::string& node);
 /// As monitoring systems read it: 0 healthy, 1 degraded, 2 unhealthy or nobody answers, 3 the configuration is
 /// unreadable.
 int check_health(const ObserveOptions& options);

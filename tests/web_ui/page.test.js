@@ -23,6 +23,17 @@ withPage('a job appears, is explained, starts and ends without a reload', {}, as
   assert.equal(await page.evaluate(() => window.sameDocument), true);
 });
 
+withPage('a job and a node show their attempts', {}, async (page, see) => {
+  const job = submit('-wn1', '--export=ALL,FLURM_RETRY=1', '--wrap', '[ -n "$SLURM_RESTART_COUNT" ] || exit 3');
+  await page.evaluate(id => location.hash = `#job?id=${id}`, job);
+  await see('Exited with code 3. Retry 1 of 1.');
+  await see('Succeeded.');
+  await see('Retries used: 1 of 1.');
+  await page.evaluate(() => location.hash = '#node?name=n1');
+  await see('Latest attempts');
+  await see('Exited with code 3. Retry 1 of 1.');
+});
+
 withPage('a user signs in, holds, releases and cancels', {}, async (page, see) => {
   const job = submit('--begin=now+1hour', '--array=1-3', '--wrap', 'true'), shown = form => run('squeue', '-h', '-tall', '-j', job, '-o', form);
   const press = name => page.getByRole('button', {name}).click();

@@ -12,6 +12,7 @@
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/audit/config_changes.hpp"
 #include "handlers/request_table.hpp"
+#include "handlers/submit/retry.hpp"
 #include "io/clock.hpp"
 #include "io/file_access.hpp"
 #include "io/random.hpp"
@@ -103,6 +104,10 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
   controller_.web = flurm_conf_.web;
   controller_.lua = flurm_conf_.lua;
   controller_.backfill_policy = flurm_conf_.backfill;
+  controller_.retry_rules = flurm_conf_.retry_rules;
+  controller_.check_retry = [this](std::shared_ptr<const model::Job> job) {
+    return check_retry(controller_, std::move(job));
+  };
   controller_.files = std::move(setup.loaded.files);
   controller_.statistics.since = controller_.boot_time;
   controller_.build_facts = {.boot_time = controller_.boot_time,

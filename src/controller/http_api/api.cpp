@@ -2,6 +2,7 @@
 // room.
 #include "http_api/api.hpp"
 
+#include "http_api/attempts.hpp"
 #include "http_api/audit.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/explanation.hpp"
@@ -153,6 +154,7 @@ class Api::Routes {
         {"/api/jobs", readers, Kind::list, jobs},
         {"/api/jobs/{job}", readers, Kind::list, one_job},
         {"/api/jobs/{job}/explain", readers, Kind::explanation},
+        {"/api/jobs/{job}/attempts", readers, Kind::list, job_attempts},
         {"/api/jobs/{job}/usage", users, Kind::query, nullptr, job_usage},
         {"/api/jobs/{job}/output", users, Kind::query, nullptr, job_output},
         {"/api/jobs/{job}/cancel", users, Kind::order, nullptr, change_job},
@@ -162,6 +164,7 @@ class Api::Routes {
         {"/api/history", readers, Kind::accounting, history},
         {"/api/history/{job}", readers, Kind::accounting, past_job},
         {"/api/nodes/{node}", readers, Kind::list, nodes},
+        {"/api/nodes/{node}/attempts", readers, Kind::list, node_attempts},
         {"/api/nodes/{node}/drain", users, Kind::order, nullptr, change_node},
         {"/api/nodes/{node}/resume", users, Kind::order, nullptr, change_node},
         {"/api/reservations", readers, Kind::query, nullptr, reservation_list},
@@ -295,6 +298,10 @@ class Api::Routes {
     return asked.answer(asked.subject.empty() ? node_list(*asked.state)
                                               : node_details(*asked.state, asked.viewer, asked.subject));
   }
+  static http::Response node_attempts(Routes& self, const Asked& asked) {
+    if (!asked.viewer.sees(conf::kPrivateNodes)) return nodes(self, asked);
+    return asked.answer(attempts_on_node(*asked.state, asked.viewer, asked.subject));
+  }
   static http::Response accounts(Routes&, const Asked& asked) {
     return asked.answer(account_list(*asked.state, asked.viewer));
   }
@@ -310,6 +317,9 @@ class Api::Routes {
   static http::Response one_job(Routes&, const Asked& asked) {
     const auto job = find_job(*asked.state, asked.viewer, asked.subject);
     return job ? asked.answer(Report{job_details(*asked.state, **job), ""}) : refusal(job.error());
+  }
+  static http::Response job_attempts(Routes&, const Asked& asked) {
+    return asked.answer(attempts_of_job(*asked.state, asked.viewer, asked.subject));
   }
   static http::Response priorities(Routes&, const Asked& asked) {
     return asked.answer(Priorities(*asked.state, io::now()).totals(asked.viewer));

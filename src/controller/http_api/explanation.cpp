@@ -5,6 +5,7 @@
 
 #include "acct/limit_reason.hpp"
 #include "base/words.hpp"
+#include "http_api/attempts.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/priorities.hpp"
 #include "http_api/usage_review.hpp"
@@ -12,6 +13,7 @@
 #include "model/dependency.hpp"
 #include "sched/types/explain.hpp"
 #include "state/imex_channels.hpp"
+#include "state/retries.hpp"
 
 namespace flurm::api {
 namespace {
@@ -55,6 +57,7 @@ class Explainer {
         .set("remedies", remedies)
         .set("priority", priorities_->of(job_).json());
     siblings();
+    add_attempts(out_, state_, job_);
     return std::move(out_);
   }
 
@@ -66,6 +69,8 @@ class Explainer {
                 ? fmt::format("ended as {} before it started.", model::job_state_name({job_.state.base, 0}))
                 : fmt::format("ended as {} with exit code {} after {} on {}.",
                               model::job_state_name({job_.state.base, 0}), exit_code_text(job_.exit_code), ran, nodes));
+    else if (state::is_undecided(job_))
+      begin("has failed. It may be retried when its nodes have cleaned up.");
     else if (job_.state.completing())
       begin("was requeued and is waiting for its nodes to finish cleaning up.");
     else if (job_.state.has(model::job_flag::configuring))
@@ -84,6 +89,7 @@ class Explainer {
     }
     if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit);
     if (details.usage) review_live_usage(out_, job_, *details.usage);
+    add_attempts(out_, state_, job_);
     return std::move(out_);
   }
 

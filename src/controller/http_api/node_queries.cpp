@@ -4,6 +4,7 @@
 #include <span>
 
 #include "codec/unpack.hpp"
+#include "leader/output_request.hpp"
 
 namespace flurm::api {
 namespace {
@@ -111,17 +112,8 @@ Result<wire::JobOutputRequest> output_request(const model::Job& job, const Asked
     return fail(Errc::einval, "invalid stream; allowed: stdout, stderr");
   if (!request.batch || job.batch_host.empty())
     return fail(Errc::not_supported, "only a batch job that has started has an output file");
-  return wire::JobOutputRequest{
-      .uid = request.user_id,
-      .gid = request.group_id,
-      .job_id = job.id.v,
-      .array_job_id = job.array ? job.array->array_job.v : 0,
-      .array_task_id = job.array ? job.array->task : kNoVal32,
-      .restart_count = job.restart_count,
-      .sluid = job.sluid,
-      .pattern = stream == "stderr" && !request.std_err.empty() ? request.std_err.str() : request.std_out.str(),
-      .job_name = request.name.str(),
-      .work_dir = request.work_dir.str()};
+  const bool is_stderr = stream == "stderr" && !request.std_err.empty();
+  return ctld::output_request_for(job, (is_stderr ? request.std_err : request.std_out).str());
 }
 
 /// A tail can begin inside a UTF-8 character.

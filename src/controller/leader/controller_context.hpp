@@ -12,6 +12,7 @@
 #include "base/daily_window.hpp"
 #include "base/log.hpp"
 #include "conf/config.hpp"
+#include "conf/retry_options.hpp"
 #include "io/loop.hpp"
 #include "leader/statistics.hpp"
 #include "replica/replica.hpp"
@@ -34,11 +35,14 @@ struct ControllerContext {
   bool scheduler_suspended = false;      ///< because it keeps crashing
   DailyWindow power_save_window{};
   model::BackfillPolicy backfill_policy{};
+  conf::RetryRules retry_rules{};
   std::string own_fault{};  ///< what keeps this host from taking requests or reaching others; empty: nothing
   /// Asked before nodes are set DOWN. False: their silence may be this controller's fault.
   std::function<io::Task<bool>(std::vector<model::NodeId>)> confirm_silence{};
   /// Has every node read its configuration again; configless ones are sent the files.
   std::function<void()> reconfigure_nodes{};
+  /// Checks the next request of a job whose run has failed. Errors: eagain.
+  std::function<io::Task<Result<state::RetryChecked>>(std::shared_ptr<const model::Job>)> check_retry{};
 };
 
 }  // namespace flurm::ctld

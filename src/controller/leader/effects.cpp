@@ -196,6 +196,7 @@ void Effects::perform(const Effect& effect) {
       [&](const PowerChange& change) { io::spawn(run_power_program(effect, change)); },
       [&](const RunTrigger&) { io::spawn(run_trigger(effect)); },
       [&](const ReduceMemory&) { io::spawn(reduce_memory(effect)); },
+      [&](const CheckRetry&) { io::spawn(decide_retry(effect)); },
       [&](const LeaveNode&) { io::spawn(leave_node(effect)); },
       [&](const LogCompletion& completion) {
         completions_.push_back({effect.id, completion.record});

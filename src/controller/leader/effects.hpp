@@ -117,6 +117,8 @@ class Effects {
   /// Tries a few times. Errors: not_supported (the node is too old, or the job or this leadership has ended).
   io::Task<Result<rpc::Response>> ask_job_node(state::Effect effect, model::NodeId node, wire::MsgType type,
                                                std::string body);
+  // retry_decision.cpp
+  io::Task<> decide_retry(state::Effect effect);
   // async_steps.cpp
   io::Task<> start_queued_steps(state::Effect effect);
   /// Returns whether to try again later even if none of the job's steps ends.

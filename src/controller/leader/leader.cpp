@@ -16,6 +16,7 @@
 #include "leader/node_monitor.hpp"
 #include "leader/power_saver.hpp"
 #include "leader/restore_reconciler.hpp"
+#include "leader/stall_watch.hpp"
 
 namespace flurm::ctld {
 
@@ -30,6 +31,7 @@ struct Leader::Parts {
         federation(context, accounting, scheduler),
         timer(context, scheduler, reservations),
         client_watch(context, client, delivery, scheduler),
+        stall_watch(context, delivery),
         effects(context, delivery, scheduler),
         monitor(context, delivery, scheduler),
         power(context, scheduler),
@@ -55,6 +57,7 @@ struct Leader::Parts {
   FederationManager federation;
   LeaderTimer timer;
   ClientWatch client_watch;
+  StallWatch stall_watch;
   Effects effects;
   NodeMonitor monitor;
   PowerSaver power;
@@ -75,6 +78,7 @@ void Leader::start() {
   if (!parts_->context.replica.migration().beside_slurm()) parts_->buffers.start();
   parts_->timer.start();
   parts_->client_watch.start();
+  parts_->stall_watch.start();
   parts_->scheduler.start();
   parts_->reporter.start();
   parts_->accounting.start(parts_->context.replica.snapshot()->migration.beside_slurm());
@@ -95,6 +99,7 @@ void Leader::stop() {
   parts_->buffers.stop();
   parts_->timer.stop();
   parts_->client_watch.stop();
+  parts_->stall_watch.stop();
   parts_->scheduler.stop();
   parts_->effects.stop();
 }

@@ -94,6 +94,13 @@ Result<void> backfill_time(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+template <auto parse, std::vector<RetryRule> RetryRules::* rules>
+Result<void> retry_rule(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(RetryRule rule, parse(value));
+  (out.retry_rules.*rules).push_back(std::move(rule));
+  return {};
+}
+
 Result<std::string> one_word_of(std::string_view allowed, std::string_view value) {
   for (const std::string_view word : split_list(allowed, ", "))
     if (same_word(word, value)) return std::string(word);
@@ -196,6 +203,8 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "BackfillOrder", .custom = backfill_order}, {}},
       {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s>}, {}},
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}},
+      {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}},
+      {{.name = "RetryMax", .custom = retry_rule<parse_retry_maximum, &RetryRules::maxima>}, {}},
       {{.name = "JobSubmitLuaVersion", .custom = lua_version}, {}},
       {{.name = "JobSubmitGresForm", .custom = gres_form}, {}},
       {{.name = "PowerSaveBeginTime", .custom = power_save_time<&DailyWindow::begin>}, {}},

@@ -232,6 +232,8 @@ void progress_fields(codec::Archive& ar, Job& j) {
   ar("node_memory_bytes", j.used.node_memory_bytes, codec::since(12));
   if (ar.version() >= 12) shared_optional(ar, "buffer", j.buffer);
   ar("fed", codec::present_bool(j.fed), codec::since(15));
+  ar("outcome", j.outcome, codec::since(kRecoversJobs));
+  ar("recovery", codec::present_bool(j.recovery), codec::since(kRecoversJobs));
 }
 
 }  // namespace flurm::model

@@ -13,6 +13,7 @@
 #include "base/shared_text.hpp"
 #include "base/slurm_numbers.hpp"
 #include "base/types.hpp"
+#include "model/attempt.hpp"
 #include "model/burst_buffer.hpp"
 #include "model/cron.hpp"
 #include "model/federated.hpp"
@@ -234,11 +235,13 @@ struct Job {
 
   StartedBy started_by = StartedBy::unknown;  // of this run
   std::uint32_t next_step_node = 0;  // from where on the next step takes nodes, among those of the allocation by rank
+  Outcome outcome = Outcome::none;            // of this run
   bool epilog_failed = false;                 // of this run, on a node; known of jobs with --requeue=expedite
   std::vector<PriorityReached> priority_reached;
   std::uint64_t db_index = 0;  // of this run's record in accounting, where slurmctld began that; else 0
   std::shared_ptr<const BurstBuffer> buffer;  // null: it asked for none
   Boxed<Federated> fed;                       // null outside a federation
+  Boxed<Recovery> recovery;
 
   bool is_component_of(const HetPart& other) const { return het && het->leader() == other.leader(); }
   /// It has no burst buffer, or one that is ready for it to start.

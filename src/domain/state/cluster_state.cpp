@@ -245,6 +245,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   const auto own_key = [](const TaskResults& one, std::uint64_t) { return one.key; };
   ar("task_results", Table<TaskResults>{s.task_results, own_key}, codec::since(kKeepsTaskResults));
   ar("next_node_purge", s.next_node_purge, codec::since(kPurgesNodes));
+  ar("attempts", s.attempts, codec::since(model::kRecoversJobs));
 }
 
 std::string ClusterState::licenses() const {

@@ -26,6 +26,7 @@
 #include "model/step_uses.hpp"
 #include "model/trigger.hpp"
 #include "state/array_progress.hpp"
+#include "state/attempts.hpp"
 #include "state/audit/trail.hpp"
 #include "state/dependency_watch.hpp"
 #include "state/effect.hpp"
@@ -109,6 +110,7 @@ struct ClusterState {
   std::vector<model::BufferPool> buffer_pools;
   audit::Trail audit_trail;
   PersistentMap<TaskResults> task_results;  // by their key
+  Attempts attempts;
 
   // Of accounting: this cluster's part of the accounting daemon's books, and what has been used.
   std::shared_ptr<const acct::Books> books = std::make_shared<const acct::Books>();
@@ -138,6 +140,7 @@ struct ClusterState {
   PersistentMap<model::Job> planned;       // waiting ones that have sched_nodes
   PersistentMap<model::Job> timed;         // waiting ones that a tick has to look at: is_timed()
   PersistentMap<model::Job> buffered;      // jobs whose burst buffer is not complete
+  PersistentMap<model::Job> stall_watched;  // running jobs with a stall timeout
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<ArrayCounts> array_counts;  // of those, by array job
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)

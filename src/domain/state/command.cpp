@@ -319,6 +319,21 @@ void fields(codec::Archive& ar, MemoryReduced& c) {
   ar("failed_node", c.failed_node);
 }
 
+void fields(codec::Archive& ar, RetryChecked& c) {
+  ar("effect", c.effect);
+  ar("refusal", c.refusal);
+  maybe(ar, "update", c.update);
+  ar("options", c.options);
+  ar("avoided_nodes", c.avoided_nodes);
+}
+
+void fields(codec::Archive& ar, JobStalled& c) {
+  ar("job", c.job);
+  ar("restart_count", c.restart_count);
+  ar("suspend_time", c.suspend_time);
+  ar("evidence", c.evidence);
+}
+
 void fields(codec::Archive& ar, SetDrain& c) {
   ar("on", c.on);
   ar("reason", c.reason);

@@ -569,6 +569,24 @@ struct MemoryReduced {
   std::string failed_node;
 };
 
+/// The result of an effect::CheckRetry. Errors: disabled (the job has ended; the text says why), already_done.
+struct RetryChecked {
+  std::uint64_t effect = 0;
+  std::string refusal;               // empty: the job is retried
+  std::optional<UpdateJobs> update;  // its owner's, for a larger request
+  std::string options;               // the same for people
+  std::string avoided_nodes;         // replaces model::Recovery::avoided_nodes
+};
+
+/// A run has made no progress for its stall timeout. The job gets its --signal, and ends if the time for that is over.
+/// Errors: already_done, also if it was suspended meanwhile.
+struct JobStalled {
+  JobId job;
+  std::uint32_t restart_count = 0;
+  TimeS suspend_time;  // as in the job
+  std::string evidence;
+};
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -579,7 +597,7 @@ using CommandKinds =
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
-                 RecordAction, ResetTime, MemoryReduced>;
+                 RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled>;
 
 namespace detail {
 

@@ -84,6 +84,8 @@ constexpr std::array kCommandTable = {
     declare<RecordAction>("RecordAction", audit::kFirstFormat),
     declare<ResetTime>("ResetTime", kResetsTime),
     declare<MemoryReduced>("MemoryReduced", kReducesMemory),
+    declare<RetryChecked>("RetryChecked", model::kRecoversJobs),
+    declare<JobStalled>("JobStalled", model::kRecoversJobs),
 };
 
 consteval bool declares_every_command() {

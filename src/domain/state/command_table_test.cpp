@@ -78,6 +78,8 @@ constexpr std::string_view kGoldenCommands = R"(
 65 RecordAction 17
 66 ResetTime 17
 67 MemoryReduced 19
+68 RetryChecked 20
+69 JobStalled 20
 )";
 
 struct ReleasedCommands {

@@ -25,6 +25,7 @@
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
 #include "state/reports.hpp"
+#include "state/retries.hpp"
 #include "state/steps.hpp"
 #include "state/time_limit.hpp"
 #include "state/triggers.hpp"
@@ -315,7 +316,7 @@ TimeS eligible_after_requeue(const ClusterState& state, const Job& job) {
 
 }  // namespace
 
-void start_over(const ClusterState& state, Job& job) {
+void start_over(const ClusterState& state, Job& job, Restart restart) {
   const Node* failed = job.launched ? nullptr : state.node(job.failed_node);
   const bool never_booted = failed && failed->asleep();  // no credential was made that would have to expire
   const bool never_started = state.format >= kHandlesFaultyNodes && failed && failed->has(node_flag::drain) &&
@@ -340,14 +341,16 @@ void start_over(const ClusterState& state, Job& job) {
   job.launched = false;
   job.next_step = 0;
   job.used = {};
+  job.outcome = model::Outcome::none;
+  if (job.recovery) job.recovery = model::Recovery{job.recovery->retries, job.recovery->avoided_nodes};
   job.started_by = model::StartedBy::unknown;
   job.start_time = job.end_time = job.suspend_time = job.resize_time = job.time_limit_signaled = job.preempt_time = {};
   job.suspended_s = job.ran_before_suspend_s = 0;
   job.controller_epilog = false;
   job.eligible_time = eligible_after_requeue(state, job);
   if (state.settings.requeue_wait_s == 0) return;
-  if (job.request->begin_time <= state.now && !expedites(state, job) && !never_booted && !never_started)
-    wait_a_while(state, job);
+  const bool is_delayed = restart == Restart::after_delay && !expedites(state, job) && !never_booted && !never_started;
+  if (job.request->begin_time <= state.now && is_delayed) wait_a_while(state, job);
   job.submit_time = job.submit_time == state.now ? state.now + 1 : state.now;  // as a job of its own
   job.accrue_time = accrues_from(state, job);
 }
@@ -459,13 +462,19 @@ namespace {
 /// Nobody has to clean up after the job any more.
 void finish_cleaning(ClusterState& state, JobId id) {
   report_leftover_steps(state, id);
+  if (conclude_run(state, id)) finish_run(state, id, Restart::after_delay);
+}
+
+}  // namespace
+
+void finish_run(ClusterState& state, JobId id, Restart restart) {
   edit_job(state, id, [&](Job& j) {
     if (!comes_back(state, j)) heed_exit_code(state, j);
     const bool again = j.state.has(job_flag::requeue);
     j.state.flags &= ~(job_flag::completing | job_flag::requeue);
     if (!again) return;
     if (j.priority != 0 && j.reason != model::JobReason::begin_time) j.reason = model::JobReason::none;
-    start_over(state, j);
+    start_over(state, j, restart);
   });
   std::vector<std::uint64_t> done;
   state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const EffectPtr& effect) {
@@ -475,8 +484,6 @@ void finish_cleaning(ClusterState& state, JobId id) {
   });
   for (std::uint64_t effect_id : done) remove_effect(state, effect_id);
 }
-
-}  // namespace
 
 void controller_epilog_ended(ClusterState& state, JobId id) {
   edit_job(state, id, [](Job& job) { job.controller_epilog = false; });
@@ -515,8 +522,9 @@ void end_one(ClusterState& state, JobId id, JobBase base, model::JobReason reaso
     job.state = {base, job_flag::completing | extra_flags};
     job.reason = reason;
     job.state_desc.clear();
+    note_end_of_run(state, job, end);
   });
-  mail_end(state, *state.job(id));
+  if (!is_undecided(*state.job(id))) mail_end(state, *state.job(id));
   tell_end(state, id, end);
   begin_cleaning(state, id, end);
 }
@@ -546,7 +554,9 @@ void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status) {
   if (state.format >= kPreemptsInGraceTime && state.job(id)->preempt_time) return end_preempted(state, id);
   edit_job(state, id, [&](Job& job) { job.exit_code = wait_status; });
   const bool out_of_memory = (wait_status & 0x7f) == (kSigOom & 0x7f) && (wait_status & 0xff) != 0;
-  if (out_of_memory) {
+  if (is_ending_for_stall(*state.job(id))) {
+    end_running(state, id, JobBase::failed, JobReason::inactive_limit, Effect::End::completed);
+  } else if (out_of_memory) {
     end_running(state, id, JobBase::oom, JobReason::out_of_memory, Effect::End::completed);
   } else if ((wait_status & 0x7f) != 0) {  // by a signal; what is not exit(2) is a failed launch to Slurm
     end_running(state, id, JobBase::failed, JobReason::launch_failed, Effect::End::completed);
@@ -594,10 +604,11 @@ void end_pending(ClusterState& state, JobId id, JobBase base, std::optional<mode
 
 namespace {
 
-void requeue_one(ClusterState& state, JobId id, Effect::End end, bool hold, std::string desc) {
+void requeue_one(ClusterState& state, JobId id, Effect::End end, bool hold, std::string desc, model::Outcome outcome) {
   mail_requeue(state, *state.job(id));
   edit_job(state, id, [&](Job& job) {
     job.end_time = state.now;
+    if (state.format >= model::kRecoversJobs) job.outcome = outcome;
     if (state.format >= kHoldsRequeuedSuspended) {
       end_run(job, state.now);
       if (job.state.suspended() && !job.waits_turn) {
@@ -621,11 +632,12 @@ void requeue_one(ClusterState& state, JobId id, Effect::End end, bool hold, std:
 
 }  // namespace
 
-void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, std::string desc) {
+void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, std::string desc,
+                     model::Outcome outcome) {
   requeue_ended_components(state, id);
   for (JobId each : components_of(state, id))
     if (const Job& job = *state.job(each); job.state.running() || job.state.suspended())
-      requeue_one(state, each, end, hold, desc);
+      requeue_one(state, each, end, hold, desc, outcome);
 }
 
 void suspend_or_resume(ClusterState& state, JobId id, bool resume) {

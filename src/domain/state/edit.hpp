@@ -43,8 +43,12 @@ JobId split_task(ClusterState& state, JobId record, std::uint32_t task);
 /// its script failed for no such reason, it is held.
 /// Source: slurm 26.05 src/slurmctld/job_mgr.c batch_requeue_fini(), _set_job_requeue_exit_value().
 bool expedites(const ClusterState& state, const model::Job& job);
-/// The job forgets its last run and waits for the next one; a while (Settings::requeue_wait_s), as in Slurm.
-void start_over(const ClusterState& state, model::Job& job);
+enum class Restart : std::uint8_t {
+  after_delay,  ///< Settings::requeue_wait_s, as in Slurm
+  at_once,
+};
+/// The job forgets its last run and waits for the next one.
+void start_over(const ClusterState& state, model::Job& job, Restart restart = Restart::after_delay);
 /// It waits that while, also where starting over alone has none, so that what fails at once does not run without end.
 void wait_a_while(const ClusterState& state, model::Job& job);
 
@@ -64,6 +68,9 @@ void begin_cleaning(ClusterState& state, JobId id, Effect::End end);
 /// it is to be requeued.
 void node_cleaned(ClusterState& state, JobId id, model::NodeId node);
 
+/// The last part of that, once the run is recorded (state/retries.hpp).
+void finish_run(ClusterState& state, JobId id, Restart restart);
+
 /// The same when EpilogSlurmctld has ended.
 void controller_epilog_ended(ClusterState& state, JobId id);
 
@@ -78,7 +85,8 @@ void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status);
 void end_pending(ClusterState& state, JobId id, model::JobBase base, std::optional<model::JobReason> reason = {});
 /// Ends the present run and lets the job start over, of a heterogeneous job all components. `hold`: it then waits for a
 /// release.
-void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, std::string desc = {});
+void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, std::string desc = {},
+                     model::Outcome outcome = model::Outcome::requeued);
 
 /// Stops a running job, or lets a suspended one go on.
 void suspend_or_resume(ClusterState& state, JobId id, bool resume);

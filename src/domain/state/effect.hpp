@@ -112,11 +112,14 @@ struct ReduceMemory {
   std::uint32_t mib = 0;  ///< 0: to what the job uses after the delay of --mem-update
 };
 
+/// Checks the request of the job's retry (state/retries.hpp). The command RetryChecked closes it.
+struct CheckRetry {};
+
 /// The position in this list is stored, so only append.
-using Action =
-    std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient, LaunchPrologs,
-                 ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode, LogCompletion, ResumeNodes,
-                 SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep, RunReservationScripts, ReduceMemory>;
+using Action = std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient,
+                            LaunchPrologs, ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode,
+                            LogCompletion, ResumeNodes, SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep,
+                            RunReservationScripts, ReduceMemory, CheckRetry>;
 
 }  // namespace effect
 

@@ -13,7 +13,7 @@
 namespace flurm::state {
 namespace {
 
-constexpr std::uint16_t kNewest = 19;
+constexpr std::uint16_t kNewest = 20;
 
 // Some programs of the tests are built as if they were the next release, with a format more in which drains are new
 // (src/programs/programs.cmake).
@@ -56,6 +56,8 @@ std::uint16_t format_of_fields(const Command& command) {
   if (const auto* put = std::get_if<PutBooks>(&command); put && !put->qos_raw_usage.empty()) return kAdjustsUsage;
   if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
   if (const auto* step = std::get_if<QueueStep>(&command); step && !step->request.launch.empty()) return kManagesSteps;
+  if (submits_any(command, [](const SubmitJob& job) { return job.request.retry_count || job.request.stall_timeout_s; }))
+    return model::kRecoversJobs;
   if (!all_license_lists(command, [](std::string_view list) { return !list.contains('|'); })) return kHasCurrentLimits;
   if (!all_license_lists(command, model::are_plain_licenses)) return kReadsLicensesAsSlurm;
   if (submits_any(command, [](const SubmitJob& job) { return job.buffer.has_value(); })) return kHasBurstBuffers;
@@ -100,6 +102,7 @@ std::span<const Feature> features() {
     features.push_back({kHasSignInNames, "sign-out by user name"});
     features.push_back({audit::kFirstFormat, "audit trail"});
     features.push_back({kResetsTime, "reset-time"});
+    features.push_back({model::kRecoversJobs, "retries"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

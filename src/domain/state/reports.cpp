@@ -13,6 +13,7 @@
 #include "state/pending_rules.hpp"
 #include "state/power.hpp"
 #include "state/reservation_rules.hpp"
+#include "state/retries.hpp"
 
 namespace flurm::state {
 namespace {
@@ -72,7 +73,9 @@ void add(ClusterState& state, Report report) {
 
 bool waits(const Job& job) { return job.state.pending() && !job.state.completing(); }
 bool begun(const Job& job) { return job.state.running() && !job.state.has(job_flag::configuring); }
-bool over(const Job& job) { return job.state.ended() || job.state.has(job_flag::requeue) || job.runs_elsewhere(); }
+bool over(const Job& job) {
+  return job.state.ended() || (job.state.has(job_flag::requeue) && !is_undecided(job)) || job.runs_elsewhere();
+}
 
 /// Whether the records of a job that is not over differ.
 bool differ(const Job& a, const Job& b) {

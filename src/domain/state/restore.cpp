@@ -9,6 +9,7 @@
 #include "state/federation.hpp"
 #include "state/format.hpp"
 #include "state/reports.hpp"
+#include "state/retries.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -51,6 +52,12 @@ std::size_t hold_pending_jobs(ClusterState& state) {
   PersistentMap<Job>(state.pending).for_each([&](std::uint64_t, const auto& job) {
     const bool is_siblings = job->runs_elsewhere() || (job->fed && model::origin_of(job->id) != state.federation.self);
     if (job->priority == 0 || job->cron || is_siblings) return true;
+    edit_job(state, job->id, hold_restored);
+    ++count;
+    return true;
+  });
+  PersistentMap<Job>(state.active).for_each([&](std::uint64_t, const auto& job) {
+    if (!is_undecided(*job) || job->priority == 0) return true;  // its retry may have run
     edit_job(state, job->id, hold_restored);
     ++count;
     return true;

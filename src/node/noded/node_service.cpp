@@ -163,7 +163,7 @@ std::vector<rpc::RequestFacts> NodeService::requests() {
 
 io::Task<Reply> NodeService::handle(Request request) {
   const std::uint16_t version = request.version();
-  if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput) {
+  if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput || request.type() == wire::kJobProgress) {
     auto monitoring = monitor_job(std::move(request));
     co_return co_await monitoring;
   }
@@ -615,6 +615,11 @@ io::Task<Reply> NodeService::monitor_job(Request request) {
   }
   auto asked = codec::unpack<wire::JobOutputRequest>(request.body(), version);
   if (!asked) co_return Reply::rc(Errc::einval, version);
+  if (request.type() == wire::kJobProgress) {
+    auto sampling = output_.sample(std::move(*asked));
+    const wire::JobProgressResponse progress = co_await sampling;
+    co_return with_credential(Reply::of(request.type(), progress, version));
+  }
   auto reading = output_.read(std::move(*asked));
   const wire::JobOutputResponse output = co_await reading;
   co_return with_credential(Reply::of(request.type(), output, version));

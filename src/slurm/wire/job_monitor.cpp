@@ -48,4 +48,11 @@ void fields(codec::Archive& ar, JobOutputResponse& m) {
   ar("tail", codec::bytes(m.tail));
 }
 
+void fields(codec::Archive& ar, JobProgressResponse& m) {
+  ar("path", m.path);
+  ar("error", m.error);
+  ar("is_missing", m.is_missing);
+  ar("digest", m.digest);
+}
+
 }  // namespace flurm::wire

@@ -11,7 +11,7 @@
 namespace flurm::wire {
 
 /// A response has the number of its request.
-inline constexpr MsgType kJobUsage{0xf100}, kJobOutput{0xf101};
+inline constexpr MsgType kJobUsage{0xf100}, kJobOutput{0xf101}, kJobProgress{0xf102};
 
 struct JobUsageRequest {
   std::uint32_t job_id = 0;  ///< 0: all jobs, without samples
@@ -53,11 +53,19 @@ struct JobOutputResponse {
   std::string tail;
 };
 
+/// To a JobOutputRequest of the type kJobProgress.
+struct JobProgressResponse {
+  std::string path, error;   ///< also an error while the job's script is not running
+  bool is_missing = false;   ///< the error is ENOENT
+  std::uint64_t digest = 0;  ///< of the file's size and end
+};
+
 void fields(codec::Archive& ar, JobUsageRequest& m);
 void fields(codec::Archive& ar, UsageSample& m);
 void fields(codec::Archive& ar, JobUsage& m);
 void fields(codec::Archive& ar, JobUsageResponse& m);
 void fields(codec::Archive& ar, JobOutputRequest& m);
 void fields(codec::Archive& ar, JobOutputResponse& m);
+void fields(codec::Archive& ar, JobProgressResponse& m);
 
 }  // namespace flurm::wire

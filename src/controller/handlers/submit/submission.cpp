@@ -8,6 +8,7 @@
 #include "auth/hosts.hpp"
 #include "handlers/access/user_lookup.hpp"
 #include "handlers/submit/burst_buffer.hpp"
+#include "handlers/submit/retry.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
@@ -122,6 +123,12 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   auto snapshot = c.replica.snapshot();
   const Submitter submitter{.owner = owner, .is_slurm_user = c.is_slurm_user(from.uid), .version = from.version};
   auto checked = validate_job(*snapshot, *c.config, c.admission, desc, submitter, kind, io::now());
+  if (checked && checked->request.batch) {
+    const JobKind job_kind{het_offset != kNoVal32, buffer->has_value(), desc.crontab_entry.has_value()};
+    const auto warning = add_retry_options(c, *checked, job_kind);
+    if (!warning) checked = fail(warning.error());
+    if (warning && !warning->empty()) words += (words.empty() ? "" : "\n") + *warning;
+  }
   if (checked && *buffer && kind != Submission::will_run) {
     checked->buffer = std::move(*buffer);
     auto processing = process_buffer(c, *checked);

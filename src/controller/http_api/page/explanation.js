@@ -1,5 +1,5 @@
 // The report of `flurm explain`, with the deciding cause first.
-import {count, el, jobLink, list, meter, moment, note, section, table} from './dom.js';
+import {count, el, jobLink, list, meter, moment, note, section, span, table} from './dom.js';
 import {copies} from './federation.js';
 
 const obstacle = each => el('div', {},
@@ -16,7 +16,15 @@ function priorities(own, obstacles) {
       hasTiers && priority.tier])));
 }
 
-export const explained = ({job, summary, failure, cause, obstacles, remedies, eligible, start, priority, used, advice, federation}, hasCharts) => [
+const FAULTS = ['error', 'oom', 'timeout', 'stall', 'launch', 'node'];
+
+// `heading` and `name` are those of the first column.
+export const attemptTable = (attempts, heading, name) => table([heading, 'Started', 'Duration', 'Nodes', 'Outcome'], attempts.map(each => [
+  name(each), moment(each.start_time), span(each.end_time - each.start_time), each.nodes,
+  el('span', {class: FAULTS.includes(each.outcome) ? 'bad' : null}, each.text)]));
+
+export const explained = ({job, summary, failure, cause, obstacles, remedies, eligible, start, priority, used, advice, federation, attempts, retry},
+  hasCharts) => [
   el('p', {}, summary),
   federation && copies(federation),
   failure && section('Cause', failure.text),
@@ -27,6 +35,8 @@ export const explained = ({job, summary, failure, cause, obstacles, remedies, el
     list(remedies.map(each => el('code', {}, each)))),
   obstacles?.length > 1 && section('Other reasons', obstacles.filter((_, i) => i !== cause).map(obstacle)),
   priority && priorities({job, priority}, obstacles),
+  attempts?.length > 0 && section('Attempts', attemptTable(attempts, 'Attempt', each => each.attempt)),
+  retry && section('Retries', el('p', {}, el('code', {}, retry.options)), el('p', {}, retry.text)),
   advice?.length > 0 && section('Recommendations', list(advice)),
   used?.length > 0 && !hasCharts &&
     section('Resource usage', table(['Resource', 'Usage', ''], used.map(each => [each.what, each.text, meter(each.used, each.asked, 'cpus', each.text)]))),

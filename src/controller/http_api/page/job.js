@@ -35,6 +35,7 @@ export function job(main, parameters) {
   const id = Number(parameters.get('id')), head = el('div', {class: 'tools'}), body = el('div', {class: 'stack'});
   const failure = el('p', {class: 'bad', role: 'alert'});
   const explanation = polled(`api/jobs/${id}/explain`, 15, update), details = polled(`api/jobs/${id}`, 3, update);
+  const attempts = polled(`api/jobs/${id}/attempts`, 60, update);  // they outlive the job
   const steps = new Map();  // the controller forgets a step at its end
   const recorded = polled(`api/history/${id}`, 60, update), usage = usageCharts(id, update), output = outputTail(id, update), foot = el('div', {});
   main.append(head, failure, body, usage.element, output.element, foot);
@@ -58,6 +59,8 @@ export function job(main, parameters) {
     output.update(queued && user === queued.user && !isWaiting(queued) && queued.nodes);
     if (!shown) {
       [head, foot].forEach(part => fill(part));
+      const recalled = record.error && attempts().value;
+      if (recalled) return fill(body, explained(recalled));
       return fill(body, note(record.error ? `Job ${id} is not in the queue: ${record.error}.` : 'Loading…'));
     }
     const may = isActive && (operator || user === shown.user), told = explanation(shown.state + shown.reason + isRemote(shown));

@@ -1,6 +1,7 @@
 // All nodes at a glance, and one in detail.
 import {ask, cluster, polled} from './cluster.js';
 import {count, definitions, el, field, fill, hosts, jobLink, jobState, memory, meter, moment, note, searchBox, section, sum, table} from './dom.js';
+import {attemptTable} from './explanation.js';
 
 const RESOURCES = [['cpus', 'CPUs', count], ['memory_mib', 'memory', memory], ['gpus', 'GPUs', count]];
 const TILES_MAX = 2000;
@@ -51,6 +52,7 @@ const nodeFacts = ({node, ...more}, isReserved) => definitions({
 export function node(main, parameters) {
   const name = parameters.get('name') ?? '', path = `api/nodes/${encodeURIComponent(name)}`;
   const details = polled(path, 5, update), reservations = polled('api/reservations', 5, update);
+  const history = polled(`${path}/attempts`, 30, update);
   const failure = el('p', {class: 'bad', role: 'alert'}), body = el('div', {class: 'stack'});
   const reason = el('input', {'aria-label': 'Reason', placeholder: 'Reason', required: '', maxlength: 250});
   function change(action) {
@@ -66,9 +68,12 @@ export function node(main, parameters) {
     const {value, error} = details(cluster.nodes.get(name)), {reservations: all, reserved_nodes = ''} = reservations().value ?? {};
     resume.hidden = !['drained', 'draining', 'down'].includes(value?.node?.state);
     if (!value?.node) return fill(body, note(error ?? 'Loading…'));
+    const past = history(value.jobs.length).value;
     fill(body, nodeFacts(value, hosts(reserved_nodes).includes(name)), reservationTable(all?.filter(each => hosts(each.nodes).includes(name))),
       value.jobs.length > 0 && section('Jobs', table(['Job', 'Name', 'User', 'State', 'Ends by'],
-        value.jobs.map(job => [jobLink(job), job.name, job.user, jobState(job), moment(job.end_time)]))));
+        value.jobs.map(job => [jobLink(job), job.name, job.user, jobState(job), moment(job.end_time)]))),
+      past?.attempts.length > 0 && section('Latest attempts', note(past.summary),
+        attemptTable(past.attempts, 'Job', each => jobLink({id: each.job_id, label: each.label}))));
   }
   return update;
 }

@@ -110,8 +110,9 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
   if (settings.extra_constraints && request.extra_selects_nodes && !request.extra.empty())
     shape.nodes &= cluster.with_extra(request.extra);
   if (!request.exc_nodes.empty()) {
-    FLURM_TRY(const Bitmap excluded, cluster.nodes_of(request.exc_nodes));
-    shape.nodes.and_not(excluded);
+    FLURM_TRY(const std::vector<std::string> excluded, expand_hosts(request.exc_nodes));
+    for (const std::string& name : excluded)  // the node may have been deleted since
+      if (const NodeIndex index = cluster.index_of(name); index != kNoNode) shape.nodes.clear(index);
   }
   if (!request.req_nodes.empty() && request.any_of_nodes) {
     FLURM_TRY(const Bitmap named, cluster.nodes_of(request.req_nodes));

@@ -1,5 +1,6 @@
 // state/commands/cancel.cpp — scancel, requeue, suspend and resume.
 #include "state/burst_buffers.hpp"
+#include "recovery/retry.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/cron.hpp"
 #include "state/edit.hpp"
@@ -8,7 +9,9 @@
 #include "state/het_components.hpp"
 #include "state/job_features.hpp"
 #include "state/mail.hpp"
+#include "state/mail.hpp"
 #include "state/requeue_ended.hpp"
+#include "state/retries.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -37,10 +40,13 @@ Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
   }
   if (job.state.base == JobBase::pending && job.state.has(job_flag::requeue)) {  // about to start over: it shall not
     if (!end) return Errc::transition_state_no_update;
+    const bool had_no_mail = is_undecided(job);
     edit_job(state, id, [&](Job& changed) {
       changed.state = {JobBase::cancelled, job_flag::completing};
       changed.cancelled_by = command.uid;
+      if (changed.recovery) changed.recovery->is_undecided = false;
     });
+    if (had_no_mail) mail_end(state, *state.job(id));
     return Errc::success;
   }
   if (job.state.ended()) return Errc::already_done;
@@ -115,13 +121,18 @@ void count_failed_launch(ClusterState& state, JobId id) {
 
 Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
   const Job& job = *state.job(id);
+  if (command.launch_failed && job.state.running() && recovery::wants_retry(job, model::Outcome::launch)) {
+    end_running(state, id, JobBase::failed, JobReason::launch_failed, Effect::End::terminate);
+    return Errc::success;
+  }
   if (!job.requeue_allowed && !command.forced) return Errc::disabled;
   if (!job.request->batch) return Errc::batch_only;
   if (job.state.base == JobBase::pending && !job.runs_elsewhere()) return Errc::job_pending;
   if (job.runs_elsewhere()) {
     if (const Errc code = Federating(state)->forward_requeue(id); code != Errc::success) return code;
   } else if (job.state.running() || job.state.suspended()) {
-    requeue_running(state, id, Effect::End::terminate, false);
+    requeue_running(state, id, Effect::End::terminate, false, {},
+                    command.launch_failed ? model::Outcome::launch : model::Outcome::requeued);
   } else {
     requeue_ended(state, id, command.keeps_end);
   }

@@ -1,12 +1,14 @@
 // state/commands/end.cpp — what nodes report of a job: launched or not, batch script over, cleaned up.
 #include <algorithm>
 
+#include "recovery/retry.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "state/reboot.hpp"
 #include "state/reports.hpp"
+#include "state/retries.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -15,6 +17,7 @@ namespace {
 using model::Job;
 using model::JobBase;
 using model::JobReason;
+using model::Outcome;
 
 /// Format from which on a SPANK plugin may say whose fault its failure is.
 constexpr std::uint16_t kSpankFaultsSince = 11;
@@ -42,18 +45,18 @@ void blame_node(ClusterState& state, const Job& job, Errc rc) {
 /// The node did not take the job: it starts over elsewhere, held so that a broken cluster does not try for ever.
 void launch_refused(ClusterState& state, const Job& job, Errc rc) {
   blame_node(state, job, rc);
-  if (!job.requeue_allowed) return end_unlaunched(state, job.id);
-  requeue_running(state, job.id, Effect::End::terminate, true, "launch failed requeued held");
+  if (!job.requeue_allowed || recovery::wants_retry(job, Outcome::launch)) return end_unlaunched(state, job.id);
+  requeue_running(state, job.id, Effect::End::terminate, true, "launch failed requeued held", Outcome::launch);
 }
 
 /// The node took the job and could not run it: it starts over after a while, and is held when that came about too
 /// often. Source: slurm 22.05 src/slurmctld/job_mgr.c _job_complete().
 void launch_failed(ClusterState& state, const Job& job, Errc rc) {
   blame_node(state, job, rc);
-  if (!job.requeue_allowed) return end_unlaunched(state, job.id);
+  if (!job.requeue_allowed || recovery::wants_retry(job, Outcome::launch)) return end_unlaunched(state, job.id);
   const JobId id = job.id;
   const bool too_often = job.launch_failures + 1 >= state.settings.max_batch_requeue;
-  requeue_running(state, id, Effect::End::terminate, false);
+  requeue_running(state, id, Effect::End::terminate, false, {}, Outcome::launch);
   edit_job(state, id, [&](Job& changed) {
     ++changed.launch_failures;
     if (!too_often) return wait_a_while(state, changed);
@@ -78,7 +81,7 @@ Errc requeue_unstarted(ClusterState& state, const Job& job) {
       changed.launched = false;
       changed.failed_node = node;
     });
-  requeue_running(state, id, Effect::End::terminate, false);
+  requeue_running(state, id, Effect::End::terminate, false, {}, Outcome::launch);
   return Errc::success;
 }
 
@@ -98,7 +101,7 @@ Reply apply_to(ClusterState& state, const EndBatch& command) {
                    command.usage ? std::make_shared<const model::StepUsage>(*command.usage) : nullptr);
   job = state.job(command.job);
   if (job->state.completing()) {  // it was being ended: only how it ended is news
-    const bool starts_over = job->state.has(model::job_flag::requeue);
+    const bool starts_over = job->state.has(model::job_flag::requeue) && !is_undecided(*job);
     if (!starts_over && job->exit_code == 0 && command.slurm_rc == Errc::success && command.wait_status != 0)
       edit_job(state, command.job, [&](Job& changed) { changed.exit_code = command.wait_status; });
     return {.code = Errc::already_done};

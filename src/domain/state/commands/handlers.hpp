@@ -26,6 +26,8 @@ Reply apply_to(ClusterState& state, const UseFormat& command);
 Reply apply_to(ClusterState& state, const SetDrain& command);
 Reply apply_to(ClusterState& state, const ResetTime& command);
 Reply apply_to(ClusterState& state, const MemoryReduced& command);
+Reply apply_to(ClusterState& state, const RetryChecked& command);
+Reply apply_to(ClusterState& state, const JobStalled& command);
 Reply apply_to(ClusterState& state, const PutReservation& command);
 Reply apply_to(ClusterState& state, const DeleteReservation& command);
 Reply apply_to(ClusterState& state, const AddNodes& command);

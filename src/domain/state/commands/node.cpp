@@ -10,6 +10,7 @@
 #include "model/restricted_cores.hpp"
 #include "model/spec_override.hpp"
 #include "state/cloud_places.hpp"
+#include "recovery/retry.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/faulty_nodes.hpp"
@@ -118,8 +119,11 @@ void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
   const Job& job = *state.job(id);
   constexpr auto kEnd = Effect::End::terminate;
   const bool never_ran = waits_for_power(job) && state.settings.power.requeue_on_failure;
-  if (job.request->batch && (job.requeue_allowed || never_ran)) {
-    requeue_running(state, id, kEnd, may_have_finished, std::string(may_have_finished ? kMayHaveRun : ""));
+  const bool is_retried = !never_ran && recovery::wants_retry(job, model::Outcome::node);
+  // A job that may have finished must not run again before somebody has looked.
+  if (job.request->batch && (is_retried ? may_have_finished : job.requeue_allowed || never_ran)) {
+    requeue_running(state, id, kEnd, may_have_finished, std::string(may_have_finished ? kMayHaveRun : ""),
+                    model::Outcome::node);
   } else {
     constexpr std::uint16_t kSetsNodeFailStatus = 17;
     if (state.format >= kSetsNodeFailStatus &&

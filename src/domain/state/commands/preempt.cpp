@@ -121,7 +121,7 @@ void end_preempted(ClusterState& state, JobId id) {
     edit_job(state, each, [&](Job& job) { job.preempt_time = state.now; });
   }
   if (mode_of(state, id) == mode::requeue && may_come_back)
-    requeue_running(state, id, Effect::End::preempted, false);
+    requeue_running(state, id, Effect::End::preempted, false, {}, model::Outcome::preempted);
   else
     end_running(state, id, JobBase::preempted, JobReason::none, Effect::End::preempted);
 }

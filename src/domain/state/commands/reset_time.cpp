@@ -66,7 +66,8 @@ class TimeReset {
 
   bool reset_job(const model::Job& job) {
     if (std::max({job.submit_time, job.eligible_time, job.accrue_time, job.start_time, job.suspend_time,
-                  job.preempt_time, job.state.ended() ? job.end_time : TimeS{}}) <= right_)
+                  job.preempt_time, job.state.ended() ? job.end_time : TimeS{},
+                  job.recovery ? job.recovery->stalled_at : TimeS{}}) <= right_)
       return true;
     edit_job(state_, job.id, [&](model::Job& changed) { reset_times(changed); });
     if (reporting(state_) && !job.state.pending() && job.start_time > right_) report_adopted(state_, job.id);
@@ -84,6 +85,7 @@ class TimeReset {
     for (TimeS* each : {&job.accrue_time, &job.start_time, &job.suspend_time, &job.last_sched_eval, &job.preempt_time,
                         &job.time_limit_signaled})
       clamp(*each);
+    if (job.recovery) clamp(job.recovery->stalled_at);
     if (const TimeS begin = job.request->begin_time;
         job.restart_count != 0 && begin > wrong_ && begin <= wrong_ + kRequeueDelayMaxS) {
       model::JobRequest request = *job.request;

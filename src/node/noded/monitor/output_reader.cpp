@@ -1,6 +1,8 @@
 // noded/monitor/output_reader.cpp — see output_reader.hpp.
 #include "noded/monitor/output_reader.hpp"
 
+#include <cstring>
+
 #include "exec/output_pattern.hpp"
 #include "noded/context/helper_plan.hpp"
 
@@ -61,6 +63,21 @@ io::Task<wire::JobOutputResponse> OutputReader::read(wire::JobOutputRequest requ
   wire::JobOutputResponse response{.path = std::move(failure.path)};
   response.size = read->size;
   response.tail = std::move(read->data);
+  co_return response;
+}
+
+io::Task<wire::JobProgressResponse> OutputReader::sample(wire::JobOutputRequest request) {
+  wire::JobProgressResponse response;
+  if (const NodeJobPtr job = node_.jobs.find(request.job_id); !job || !job->steps.contains(kBatchStep)) {
+    response.error = "the job's script is not running";
+    co_return response;
+  }
+  auto reading = read(std::move(request));
+  wire::JobOutputResponse output = co_await reading;
+  response.path = std::move(output.path);
+  response.error = std::move(output.error);
+  response.is_missing = response.error == std::strerror(ENOENT);
+  response.digest = std::hash<std::string>()(output.tail) + output.size;
   co_return response;
 }
 

@@ -9,6 +9,8 @@ class OutputReader {
  public:
   explicit OutputReader(NodeContext& node) : node_(node) {}
   io::Task<wire::JobOutputResponse> read(wire::JobOutputRequest request);
+  /// For the controller's detection of stalls.
+  io::Task<wire::JobProgressResponse> sample(wire::JobOutputRequest request);
 
  private:
   NodeContext& node_;

@@ -1,0 +1,178 @@
+// handlers/submit/retry.cpp — see retry.hpp.
+#include "handlers/submit/retry.hpp"
+
+#include <algorithm>
+
+#include "admission/validate_update.hpp"
+#include "base/hostlist.hpp"
+#include "base/words.hpp"
+#include "handlers/access/user_lookup.hpp"
+#include "handlers/submit/site_rules.hpp"
+#include "io/clock.hpp"
+#include "recovery/options.hpp"
+#include "recovery/retry.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+std::string qos_names(const state::ClusterState& state, const model::JobRequest& request, std::uint32_t charged) {
+  if (!request.qos_list.empty()) return request.qos_list.str();
+  const acct::Qos* qos = state.books->qos.find(charged);
+  return qos ? qos->name : "";
+}
+
+/// Empty if the job can have retries and a stall timeout.
+std::string why_unrecoverable(const state::ClusterState& state, JobKind kind) {
+  if (state.format < model::kRecoversJobs) return "until all controllers are upgraded";
+  if (state.federation.self != 0) return "in a federation";
+  if (kind.is_heterogeneous) return "for heterogeneous jobs";
+  if (kind.is_cron) return "in scrontab";
+  return kind.has_burst_buffer ? "for jobs with burst buffers" : "";
+}
+
+bool may_run_on_slurmd(const state::ClusterState& state, std::string_view partitions) {
+  const auto has_slurmd = [&](model::NodeId id) {
+    return !state.node(id)->version.empty() && runs_slurmd(*state.node(id));
+  };
+  return std::ranges::any_of(split_names(partitions), [&](std::string_view name) {
+    const model::Partition* partition = state.partition(name);
+    return partition && std::ranges::any_of(partition->nodes, has_slurmd);
+  });
+}
+
+/// The job as it would be pending.
+model::Job as_requeued(model::Job job) {
+  job.state = {};
+  job.allocation.reset();
+  if (!job.other_partitions.empty()) job.partition += "," + job.other_partitions.str();
+  return job;
+}
+
+/// Whether the idle cluster could run the job with this request.
+Result<void> could_run(Controller& c, const state::ClusterState& state, const model::Job& job,
+                       model::JobRequest request) {
+  FLURM_TRY(Partitions partitions, updated_partitions(state, wire::JobDesc(), job));
+  if (partitions.empty()) return fail(Errc::invalid_partition_name);
+  const Owner owner;
+  return Admission(c.admission, state, owner, false, {job.assoc, job.qos})
+      .could_start(request, std::move(partitions), true, io::now());
+}
+
+/// All nodes that have failed the job, or else the last one, or none: whatever leaves it enough nodes that are in
+/// service.
+std::string nodes_to_avoid(Controller& c, const state::ClusterState& state, const model::Job& job,
+                           model::JobRequest request, const std::string& suspect) {
+  const auto hosts = [](const std::string& list) { return HostSet::parse(list).value_or(HostSet()); };
+  const HostSet earlier = recovery::avoided_nodes(job), last = hosts(suspect);
+  if (earlier.empty() && last.empty()) return "";
+  std::vector<std::string> unusable = (hosts(request.exc_nodes.str()) - earlier).names();
+  state.nodes.for_each([&](std::uint64_t, const auto& node) {
+    namespace flag = model::node_flag;
+    if (!node->removed && (node->base == model::NodeBase::down || node->has(flag::drain | flag::fail)))
+      unusable.push_back(node->config.name);
+    return true;
+  });
+  const HostSet excluded(std::move(unusable));
+  for (const HostSet& avoided : {earlier | last, last}) {
+    request.exc_nodes = (excluded | avoided).str();
+    const bool is_required = !request.any_of_nodes && !(hosts(request.req_nodes.str()) & avoided).empty();
+    if (!avoided.empty() && !is_required && could_run(c, state, job, request)) return avoided.str();
+  }
+  return "";
+}
+
+/// `request` becomes the larger one. Errors: why it is rejected; eagain.
+io::Task<Result<state::UpdateJobs>> checked_growth(Controller& c, const model::Job& job, const recovery::Growth& growth,
+                                                   model::JobRequest& request) {
+  const std::uint32_t uid = request.user_id;
+  wire::JobDesc desc;
+  desc.step_id.job_id = job.id;
+  desc.user_id = uid;
+  desc.alloc_node = request.alloc_node.str();
+  desc.pn_min_memory = growth.pn_min_memory.value_or(kNoVal64);
+  desc.mem_per_tres = growth.mem_per_tres;
+  desc.time_limit = growth.time_limit.value_or(kNoVal32);
+  auto looking = owner_of(c, uid);
+  const Owner owner = co_await looking;
+  if (!c.config->job_submit_plugins.empty()) {
+    if (auto known = check_owner_known(*c.config, owner, uid, {}); !known) co_return fail(known.error());
+    auto consulting = consult_site(c, uid, owner, desc, &job);
+    const Result<std::string> said = co_await consulting;
+    if (!said)
+      co_return fail(Errc::access_denied, "job_submit refuses it{}{}", said.error().text.empty() ? "" : ": ",
+                     said.error().text);
+  }
+  const auto state = c.replica.snapshot();
+  state::UpdateJobs update = requested_changes(*state, *c.config, desc);
+  const CheckContext context{
+      .state = *state, .config = *c.config, .planner = c.admission, .owner = owner, .now = io::now()};
+  if (auto valid = validate_update(context, desc, {&job}, update); !valid) co_return fail(valid.error());
+  update.targets = {{.job = job.id}};
+  update.uid = uid;
+  state::change_request(request, update);
+  model::Job moved = job;
+  moved.partition = update.partitions.value_or(job.partition);
+  request.time_limit = update.time_limit.value_or(job.time_limit);
+  if (auto possible = could_run(c, *state, moved, request); !possible) co_return fail(possible.error());
+  co_return update;
+}
+
+}  // namespace
+
+Result<std::string> add_retry_options(const Controller& c, state::SubmitJob& command, JobKind kind) {
+  FLURM_TRY(const conf::RetryOptions own, recovery::options_of(command.payload));
+  if (own.empty() && c.retry_rules.defaults.empty()) return "";
+  const auto state = c.replica.snapshot();
+  if (const std::string why = why_unrecoverable(*state, kind); !why.empty()) {
+    if (own.count.value_or(0) == 0 && own.stall_timeout_s.value_or(0) == 0) return "";
+    return fail(Errc::einval, "#FLURM: retries and stall timeouts are not supported {}", why);
+  }
+  model::JobRequest& request = command.request;
+  model::JobRequest charged = request;
+  const auto charged_to = state::find_charged_to(*state, charged, command.partitions);
+  const std::string qos = qos_names(*state, charged, charged_to ? charged_to->qos : 0);
+  const bool may_requeue = request.requeue == kNoVal16 ? state->settings.job_requeue : request.requeue != 0;
+  auto warning = recovery::apply_options(own, c.retry_rules, {command.partitions, qos}, may_requeue, request);
+  if (!warning) return fail(Errc::einval, "#FLURM: {}", warning.error().text);
+  if (own.stall_timeout_s > 0U && may_run_on_slurmd(*state, command.partitions))
+    *warning += (warning->empty() ? "" : "; ") + std::string("--stall-timeout has no effect on nodes that run slurmd");
+  return warning->empty() ? "" : "#FLURM: " + *warning;
+}
+
+io::Task<Result<state::RetryChecked>> check_retry(Controller& c, std::shared_ptr<const model::Job> failed) {
+  constexpr std::size_t kRefusalBytesMax = 500;
+  const model::Outcome outcome = recovery::final_outcome(*failed);
+  model::Job job = as_requeued(*failed);
+  model::JobRequest request = *job.request;
+  const std::string qos = qos_names(*c.replica.snapshot(), request, job.qos);
+  recovery::limit_to_maxima(c.retry_rules, {job.partition, qos}, request);
+  job.request = std::make_shared<const model::JobRequest>(request);
+  state::RetryChecked result;
+  const auto growth = recovery::growth_of(job, outcome);
+  // Without --retry, such a job would have been requeued.
+  const bool is_requeued =
+      job.requeue_allowed && (outcome == model::Outcome::node || outcome == model::Outcome::launch);
+  if (!is_requeued && !recovery::wants_retry(job, outcome)) {
+    result.refusal = fmt::format("the site's maximum is --retry={}", request.retry_count);
+  } else if (!growth) {
+    result.refusal = growth.error().text;
+  } else if (!growth->options.empty()) {
+    result.options = growth->options;
+    auto checking = checked_growth(c, job, *growth, request);
+    Result<state::UpdateJobs> update = co_await checking;
+    if (!update && update.error().code == Errc::eagain) co_return fail(update.error());
+    if (update) {
+      result.update = std::move(*update);
+    } else {
+      const Error& error = update.error();
+      const std::string_view why = error.text.empty() ? errc_text(error.code) : error.text;
+      result.refusal = fmt::format("{} was rejected: {}", result.options, why.substr(0, kRefusalBytesMax));
+    }
+  }
+  if (result.refusal.empty())
+    result.avoided_nodes =
+        nodes_to_avoid(c, *c.replica.snapshot(), job, std::move(request), recovery::suspect_node(*failed, outcome));
+  co_return result;
+}
+
+}  // namespace flurm::ctld

@@ -1,0 +1,223 @@
+// http_api/attempts.cpp — see attempts.hpp.
+#include "http_api/attempts.hpp"
+
+#include <algorithm>
+#include <ctime>
+#include <span>
+
+#include "conf/values.hpp"
+#include "http_api/usage_review.hpp"
+#include "recovery/retry.hpp"
+#include "state/retries.hpp"
+
+namespace flurm::api {
+namespace {
+
+using model::Attempt;
+using model::Outcome;
+using AttemptList = std::vector<const Attempt*>;
+
+std::string attempt_label(const Attempt& attempt) {
+  return attempt.task == kNoVal32 ? std::to_string(attempt.job.v)
+                                  : fmt::format("{}_{}", attempt.array_job.v, attempt.task);
+}
+
+std::string how_it_ended(const Attempt& attempt) {
+  const std::uint32_t signal = attempt.exit_code & 0x7f;
+  switch (attempt.outcome) {
+    case Outcome::success:
+      return "Succeeded.";
+    case Outcome::error:
+      return signal != 0 ? fmt::format("Ended with signal {}.", signal)
+                         : fmt::format("Exited with code {}.", attempt.exit_code >> 8 & 0xff);
+    case Outcome::memory:
+      return "Ran out of memory.";
+    case Outcome::time:
+      return "Ran out of time.";
+    case Outcome::stall:
+      return "Stalled.";
+    case Outcome::preempted:
+      return "Was preempted.";
+    case Outcome::launch:
+      return fmt::format("Could not be launched on {}.", attempt.failed_node);
+    case Outcome::node:
+      return fmt::format("Node {} failed.", attempt.failed_node);
+    case Outcome::cancelled:
+      return "Was cancelled.";
+    default:
+      return "Was requeued.";
+  }
+}
+
+std::string attempt_text(const Attempt& attempt) {
+  std::string text = how_it_ended(attempt);
+  for (const std::string* part : {&attempt.evidence, &attempt.decision})
+    if (!part->empty()) text += " " + *part;
+  return text;
+}
+
+Json attempt_json(const Attempt& attempt, const std::string& text) {
+  return Json::object()
+      .set("job_id", attempt.job.v)
+      .set("label", attempt_label(attempt))
+      .set("attempt", attempt.restart_count + 1)
+      .set("start_time", attempt.start)
+      .set("end_time", attempt.end)
+      .set("nodes", attempt.nodes)
+      .set("outcome", model::outcome_name(attempt.outcome))
+      .set("exit_code", exit_code_text(attempt.exit_code))
+      .set("failed_node", attempt.failed_node)
+      .set("text", text);
+}
+
+std::string start_text(TimeS time) {
+  const auto seconds = static_cast<std::time_t>(time.v);
+  std::tm local{};
+  char text[32] = "";
+  return localtime_r(&seconds, &local) && std::strftime(text, sizeof text, "%F %T", &local) != 0 ? text : "unknown";
+}
+
+std::string attempt_line(const Attempt& attempt, std::string_view name, const std::string& text) {
+  return printable(fmt::format("  {:>3}  {}  {:>10}  {}  {}", name, start_text(attempt.start),
+                               span_text(attempt.end - attempt.start), attempt.nodes, text)) +
+         "\n";
+}
+
+void add_timeline(Report& report, const AttemptList& attempts, bool has_text) {
+  constexpr std::size_t kShownMax = 100;
+  const std::size_t omitted = attempts.size() - std::min(attempts.size(), kShownMax);
+  Json list = Json::list();
+  if (has_text) report.text += "\nAttempts\n" + (omitted != 0 ? fmt::format("  ({} earlier ones)\n", omitted) : "");
+  for (const Attempt* each : std::span(attempts).subspan(omitted)) {
+    list.add(attempt_json(*each, attempt_text(*each)));
+    if (has_text) report.text += attempt_line(*each, std::to_string(each->restart_count + 1), attempt_text(*each));
+  }
+  report.json.set("attempts", list);
+}
+
+std::string retry_causes(std::uint8_t bits) {
+  namespace bit = model::retry_on;
+  std::string names;
+  for (const auto& [cause, name] : {std::pair{bit::node, "node"},
+                                    {bit::stall, "stall"},
+                                    {bit::oom, "oom"},
+                                    {bit::timeout, "timeout"},
+                                    {bit::error, "error"}})
+    if (bits & cause) names += (names.empty() ? "" : ",") + std::string(name);
+  return names;
+}
+
+/// As a #FLURM line would have them.
+std::string retry_options_text(const model::JobRequest& request) {
+  std::string text;
+  if (request.retry_count != 0) {
+    text += fmt::format(" --retry={} --retry-on={}", request.retry_count, retry_causes(request.retry_on));
+    if (request.retry_memory_percent > 100)
+      text += fmt::format(" --retry-mem={:g}x", request.retry_memory_percent / 100.0);
+    if (request.retry_time_percent > 100)
+      text += fmt::format(" --retry-time={:g}x", request.retry_time_percent / 100.0);
+  }
+  if (request.stall_timeout_s != 0) text += " --stall-timeout=" + conf::time_text(request.stall_timeout_s);
+  if (!request.stall_file.empty()) text += " --stall-file=" + request.stall_file.str();
+  return text.empty() ? text : text.substr(1);
+}
+
+void add_retry_status(Report& report, const model::Job& job) {
+  const model::JobRequest& request = *job.request;
+  const std::string options = retry_options_text(request);
+  if (options.empty()) return;
+  const model::Recovery recovery = job.recovery ? *job.recovery : model::Recovery();
+  std::string text = request.recovery_only_reports ? "These defaults of the site are only reported."
+                     : request.retry_count == 0
+                         ? "A stall ends the job."
+                         : fmt::format("Retries used: {} of {}.", recovery.retries, request.retry_count);
+  const std::string avoided = flurm::recovery::avoided_nodes(job).str();
+  if (!job.state.ended() && !avoided.empty()) text += fmt::format(" The job avoids {}.", avoided);
+  if (recovery.stalled_at && (job.state.running() || job.state.suspended())) {
+    text += " The job has stalled. " + recovery.evidence;
+    if (state::is_ending_for_stall(job))
+      text += fmt::format(" It got its signal, and ends at {}.", start_text(state::stall_deadline(job)));
+  }
+  report.json.set("retry", Json::object()
+                               .set("options", options)
+                               .set("used", recovery.retries)
+                               .set("limit", request.retry_count)
+                               .set("avoided_nodes", avoided)
+                               .set("stalled_at", recovery.stalled_at)
+                               .set("text", text));
+  report.text += fmt::format("\nRetries\n  {}\n  {}\n", printable(options), printable(text));
+}
+
+bool may_see(const Viewer& viewer, const Attempt& attempt) {
+  return viewer.jobs.shows(attempt.user_id, attempt.account, attempt.mcs_label);
+}
+
+bool has_finished_run(const model::Job& job) { return job.state.finished() && job.allocation; }
+
+/// Without those of an earlier job that had its ID.
+AttemptList attempts_of(const State& state, const model::Job& job) {
+  AttemptList attempts = state.attempts.of_job(job.id);
+  std::erase_if(attempts, [&](const Attempt* each) {
+    return each->user_id != job.request->user_id ||
+           (!has_finished_run(job) && each->restart_count >= job.restart_count);
+  });
+  return attempts;
+}
+
+/// Errors: einval, invalid_job_id.
+Result<AttemptList> attempts_of_purged_job(const State& state, const Viewer& viewer, std::string_view label) {
+  FLURM_TRY(const JobLabel named, parse_label(label));
+  const JobId id = named.task ? state.attempts.job_of_task(JobId{named.id}, *named.task) : JobId{named.id};
+  AttemptList attempts = named.component || state.job(id) ? AttemptList() : state.attempts.of_job(id);
+  std::erase_if(attempts, [&](const Attempt* each) { return !may_see(viewer, *each); });
+  if (attempts.empty()) return fail(Errc::invalid_job_id, "job {} has no recorded attempts", label);
+  return attempts;
+}
+
+}  // namespace
+
+void add_attempts(Report& report, const State& state, const model::Job& job) {
+  const AttemptList attempts = attempts_of(state, job);
+  const auto is_notable = [&](const Attempt* each) {
+    return each->restart_count != 0 || !has_finished_run(job) || !each->decision.empty() || !each->evidence.empty();
+  };
+  add_timeline(report, attempts, std::ranges::any_of(attempts, is_notable));
+  add_retry_status(report, job);
+}
+
+Result<Report> attempts_of_job(const State& state, const Viewer& viewer, std::string_view label) {
+  const auto job = find_job(state, viewer, label);
+  FLURM_TRY(const AttemptList attempts, job ? attempts_of(state, **job) : attempts_of_purged_job(state, viewer, label));
+  const std::string summary = job ? fmt::format("Job {} is {}.", job_label(**job), model::job_state_name((*job)->state))
+                                  : fmt::format("Job {} is no longer in the queue.", attempt_label(*attempts.back()));
+  Report report{Json::object().set("summary", summary), summary + "\n"};
+  add_timeline(report, attempts, !attempts.empty());
+  return report;
+}
+
+Result<Report> attempts_on_node(const State& state, const Viewer& viewer, std::string_view name) {
+  constexpr std::size_t kShownMax = 50;
+  if (!state.node(name)) return fail(Errc::invalid_node_name, "node {} not found", name);
+  const AttemptList attempts = state.attempts.on_node(name);
+  std::map<Outcome, std::size_t> counts;
+  Json list = Json::list(), by_outcome = Json::object();
+  std::string lines, totals;
+  std::size_t shown = 0;
+  for (const Attempt* each : attempts) {
+    ++counts[each->outcome];
+    if (shown == kShownMax || !may_see(viewer, *each)) continue;
+    ++shown;
+    list.add(attempt_json(*each, attempt_text(*each)));
+    lines += attempt_line(*each, fmt::format("{:>10}", attempt_label(*each)), attempt_text(*each));
+  }
+  for (const auto& [outcome, count] : counts) {
+    by_outcome.set(model::outcome_name(outcome), count);
+    totals += fmt::format("{}{} {}", totals.empty() ? "" : ", ", model::outcome_name(outcome), count);
+  }
+  const std::string summary = attempts.empty() ? fmt::format("Node {} has no recorded attempts.", name)
+                                               : fmt::format("Recorded attempts on node {}: {}.", name, totals);
+  return Report{Json::object().set("summary", summary).set("outcomes", by_outcome).set("attempts", list),
+                summary + (lines.empty() ? "\n" : "\n\nLatest attempts\n" + lines)};
+}
+
+}  // namespace flurm::api

@@ -1,0 +1,17 @@
+// http_api/attempts.hpp — the record of attempts, for a job and for a node. Any thread.
+#pragma once
+#include "http_api/records.hpp"
+
+namespace flurm::api {
+
+/// Adds `attempts` and `retry` to the explanation of a job. The text has them only if there is more to say than that
+/// the job ran once.
+void add_attempts(Report& report, const State& state, const model::Job& job);
+
+/// Also of a job that has been purged. Errors: einval, invalid_job_id.
+Result<Report> attempts_of_job(const State& state, const Viewer& viewer, std::string_view label);
+
+/// The latest ones that the viewer may see, and the counts of all. Errors: invalid_node_name.
+Result<Report> attempts_on_node(const State& state, const Viewer& viewer, std::string_view name);
+
+}  // namespace flurm::api

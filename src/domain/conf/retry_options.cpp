@@ -1,0 +1,211 @@
+// conf/retry_options.cpp — see retry_options.hpp.
+#include "conf/retry_options.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+#include "conf/lines.hpp"
+#include "conf/values.hpp"
+#include "model/attempt.hpp"
+
+namespace flurm::conf {
+namespace {
+
+constexpr std::uint16_t kRetryCountMax = 1000;
+constexpr std::size_t kDirectiveBytesMax = 8192, kStallFileBytesMax = 4096;
+constexpr std::string_view kDirectiveBlanks = " \t\r";
+
+Result<void> set_retry_count(std::string_view value, RetryOptions& out) {
+  if (value.size() > 1 && value.starts_with('0')) return fail(Errc::einval, "'{}' has a leading zero", value);
+  FLURM_TRY(const auto count, parse_number(value, 0, kRetryCountMax));
+  out.count = static_cast<std::uint16_t>(count);
+  return {};
+}
+
+Result<void> set_retry_on(std::string_view value, RetryOptions& out) {
+  namespace bit = model::retry_on;
+  static constexpr Word kCauses[] = {{"node", bit::node},       {"stall", bit::stall}, {"oom", bit::oom},
+                                     {"timeout", bit::timeout}, {"error", bit::error}, {"all", bit::all}};
+  FLURM_TRY(const auto causes, parse_flags(value, kCauses));
+  if (causes == 0) return fail(Errc::einval, "the list is empty");
+  out.on = static_cast<std::uint8_t>(causes);
+  return {};
+}
+
+template <std::optional<std::uint16_t> RetryOptions::* percent>
+Result<void> set_retry_factor(std::string_view value, RetryOptions& out) {
+  const bool is_plain = value.ends_with('x') && value.find_first_not_of("0123456789.") == value.size() - 1;
+  const double factor = is_plain ? parse_decimal(value.substr(0, value.size() - 1)).value_or(0) : 0;
+  if (factor < 1 || factor > 100)
+    return fail(Errc::einval, "'{}' is not allowed; allowed: a factor from 1x to 100x, such as 1.5x", value);
+  out.*percent = static_cast<std::uint16_t>(std::lround(factor * 100));
+  return {};
+}
+
+Result<void> set_stall_timeout(std::string_view value, RetryOptions& out) {
+  FLURM_TRY(const std::uint32_t seconds, parse_time_s(value));
+  out.stall_timeout_s = seconds == kInfinite32 ? 0 : seconds;
+  return {};
+}
+
+Result<void> set_stall_file(std::string_view value, RetryOptions& out) {
+  if (value.size() > kStallFileBytesMax || value.contains('\0'))
+    return fail(Errc::einval, "not a path of at most {} bytes", kStallFileBytesMax);
+  out.stall_file = value;
+  return {};
+}
+
+struct RetryOption {
+  std::string_view name, variable;
+  Result<void> (*set)(std::string_view value, RetryOptions& out);
+};
+constexpr auto kRetryOptions = std::to_array<RetryOption>({
+    {"--retry", "FLURM_RETRY", set_retry_count},
+    {"--retry-on", "FLURM_RETRY_ON", set_retry_on},
+    {"--retry-mem", "FLURM_RETRY_MEM", set_retry_factor<&RetryOptions::memory_percent>},
+    {"--retry-time", "FLURM_RETRY_TIME", set_retry_factor<&RetryOptions::time_percent>},
+    {"--stall-timeout", "FLURM_STALL_TIMEOUT", set_stall_timeout},
+    {"--stall-file", "FLURM_STALL_FILE", set_stall_file},
+});
+
+/// For a message that goes to a terminal and to the log.
+std::unexpected<Error> option_error(std::string_view where, std::string_view why) {
+  constexpr std::size_t kBytesMax = 400;
+  std::string text = fmt::format("{}: {}", where.substr(0, kBytesMax), why.substr(0, kBytesMax));
+  std::ranges::replace_if(text, [](unsigned char each) { return each < ' ' || each == 0x7f; }, '?');
+  return fail(Errc::einval, "{}", text);
+}
+
+/// Quotes group, and an unquoted # starts a comment, as in #SBATCH lines.
+Result<std::vector<std::string>> directive_words(std::string_view text) {
+  if (text.size() > kDirectiveBytesMax) return fail(Errc::einval, "longer than {} bytes", kDirectiveBytesMax);
+  std::vector<std::string> words;
+  char quote = 0;
+  bool is_in_word = false;
+  for (const char each : text) {
+    if (quote == 0 && each == '#') break;
+    if (quote == 0 && kDirectiveBlanks.contains(each)) {
+      is_in_word = false;
+      continue;
+    }
+    if (!std::exchange(is_in_word, true)) words.emplace_back();
+    if (quote == 0 ? each == '"' || each == '\'' : each == quote)
+      quote = quote == 0 ? each : '\0';
+    else
+      words.back() += each;
+  }
+  if (quote != 0) return fail(Errc::einval, "a quote is not closed");
+  return words;
+}
+
+/// "--name=value" or "--name value".
+Result<void> read_retry_words(const std::vector<std::string>& words, RetryOptions& out) {
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i], name = word.substr(0, word.find('='));
+    const auto* option = std::ranges::find(kRetryOptions, name, &RetryOption::name);
+    if (option == kRetryOptions.end())
+      return option_error(fmt::format("'{}'", name),
+                          "unknown option; the options are --retry, --retry-on, --retry-mem, --retry-time, "
+                          "--stall-timeout and --stall-file");
+    const bool takes_next = name == word && i + 1 < words.size() && !words[i + 1].starts_with("--");
+    const std::string_view value = takes_next ? words[++i] : word.substr(std::min(name.size() + 1, word.size()));
+    if (value.empty()) return option_error(name, "needs a value");
+    if (const auto set = option->set(value, out); !set) return option_error(name, set.error().text);
+  }
+  return {};
+}
+
+Result<void> read_retry_line(std::string_view line, RetryOptions& out) {
+  constexpr std::string_view kPrefix = "#FLURM";
+  if (!same_word(line.substr(0, kPrefix.size()), kPrefix)) return {};
+  const std::string_view rest = line.substr(kPrefix.size());
+  if (line.starts_with(kPrefix) && (rest.empty() || kDirectiveBlanks.contains(rest.front()))) {
+    FLURM_TRY(const auto words, directive_words(rest));
+    return read_retry_words(words, out);
+  }
+  if (rest.contains("--retry") || rest.contains("--stall"))
+    return fail(Errc::einval, "the line must start with #FLURM and a space");
+  return {};
+}
+
+Result<RetryRule> parse_retry_rule(std::string_view text) {
+  static constexpr Word kModes[] = {{"off", 0}, {"report", 1}, {"act", 2}};
+  FLURM_TRY(const auto words, directive_words(text));
+  RetryRule rule;
+  std::vector<std::string> options;
+  for (const std::string& word : words) {
+    const std::size_t equals = word.find('=');
+    const std::string key = lower(word.substr(0, equals)), value = equals == word.npos ? "" : word.substr(equals + 1);
+    if (key != "partition" && key != "qos" && key != "mode") {
+      options.push_back(word);
+    } else if (value.empty()) {
+      return option_error(key, "needs a value");
+    } else if (key == "mode") {
+      FLURM_TRY(const auto mode, parse_word(value, kModes));
+      rule.mode = static_cast<RetryRule::Mode>(mode);
+    } else if (key == "qos") {
+      rule.qos = lower(value);
+    } else {
+      rule.partition = value;
+    }
+  }
+  FLURM_TRY_VOID(read_retry_words(options, rule.options));
+  if (rule.options.stall_file) return fail(Errc::einval, "only a job can set --stall-file");
+  return rule;
+}
+
+}  // namespace
+
+void RetryOptions::complete_with(const RetryOptions& other) {
+  if (!count) count = other.count;
+  if (!on) on = other.on;
+  if (!memory_percent) memory_percent = other.memory_percent;
+  if (!time_percent) time_percent = other.time_percent;
+  if (!stall_timeout_s) stall_timeout_s = other.stall_timeout_s;
+  if (!stall_file) stall_file = other.stall_file;
+}
+
+Result<RetryOptions> read_retry_directives(std::string_view script) {
+  RetryOptions options;
+  for (std::size_t number = 1; !script.empty(); ++number) {
+    std::string_view line = script.substr(0, script.find('\n'));
+    script.remove_prefix(std::min(line.size() + 1, script.size()));
+    line.remove_prefix(std::min(line.find_first_not_of(kDirectiveBlanks), line.size()));
+    if (line.empty()) continue;
+    if (!line.starts_with('#')) break;
+    if (const auto read = read_retry_line(line, options); !read)
+      return fail(Errc::einval, "#FLURM in line {} of the script: {}", number, read.error().text);
+  }
+  return options;
+}
+
+Result<void> read_retry_variable(std::string_view variable, RetryOptions& options) {
+  if (!variable.starts_with("FLURM_")) return {};
+  const std::string_view name = variable.substr(0, variable.find('='));
+  const auto* option = std::ranges::find(kRetryOptions, name, &RetryOption::variable);
+  if (name == "FLURM_RETRY_DEFAULT" || name == "FLURM_RETRY_MAX") return {};  // of flurm.conf
+  if (option == kRetryOptions.end() && (name.starts_with("FLURM_RETRY") || name.starts_with("FLURM_STALL")))
+    return option_error(name,
+                        "unknown variable; the variables are FLURM_RETRY, FLURM_RETRY_ON, FLURM_RETRY_MEM, "
+                        "FLURM_RETRY_TIME, FLURM_STALL_TIMEOUT and FLURM_STALL_FILE");
+  if (option == kRetryOptions.end() || variable.size() <= name.size() + 1) return {};
+  if (const auto set = option->set(variable.substr(name.size() + 1), options); !set)
+    return option_error(name, set.error().text);
+  return {};
+}
+
+Result<RetryRule> parse_retry_default(std::string_view text) {
+  FLURM_TRY(RetryRule rule, parse_retry_rule(text));
+  if (rule.options.empty() && rule.mode != RetryRule::Mode::off) return fail(Errc::einval, "the line has no option");
+  return rule;
+}
+
+Result<RetryRule> parse_retry_maximum(std::string_view text) {
+  FLURM_TRY(RetryRule rule, parse_retry_rule(text));
+  if (rule.options.stall_timeout_s || rule.options.on || rule.options.empty())
+    return fail(Errc::einval, "allowed: maxima of --retry, --retry-mem and --retry-time");
+  return rule;
+}
+
+}  // namespace flurm::conf

@@ -1,0 +1,50 @@
+// conf/retry_options.hpp — the options of #FLURM lines, of their variables, and of RetryDefault and RetryMax.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace flurm::conf {
+
+struct RetryOptions {
+  std::optional<std::uint16_t> count;
+  std::optional<std::uint8_t> on;  ///< model::retry_on
+  std::optional<std::uint16_t> memory_percent, time_percent;
+  std::optional<std::uint32_t> stall_timeout_s;
+  std::optional<std::string> stall_file;
+  bool operator==(const RetryOptions&) const = default;
+
+  bool empty() const { return *this == RetryOptions(); }
+  /// Takes from `other` what is not set here.
+  void complete_with(const RetryOptions& other);
+};
+
+/// Reads the #FLURM lines before the script's first command. Errors: einval, with the line and what is wrong.
+Result<RetryOptions> read_retry_directives(std::string_view script);
+
+/// Sets an option if `variable` is "NAME=value" with one of their names, such as FLURM_RETRY_ON. Errors: einval.
+Result<void> read_retry_variable(std::string_view variable, RetryOptions& options);
+
+/// One line of flurm.conf.
+struct RetryRule {
+  enum class Mode : std::uint8_t { off, report, act };
+  std::string partition, qos;  ///< empty: any
+  Mode mode = Mode::act;
+  RetryOptions options;
+  bool operator==(const RetryRule&) const = default;
+};
+
+struct RetryRules {
+  std::vector<RetryRule> defaults, maxima;
+  bool operator==(const RetryRules&) const = default;
+};
+
+/// "partition=gpu mode=report --retry=2". Errors: einval.
+Result<RetryRule> parse_retry_default(std::string_view text);
+Result<RetryRule> parse_retry_maximum(std::string_view text);
+
+}  // namespace flurm::conf

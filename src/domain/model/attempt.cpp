@@ -1,0 +1,46 @@
+// model/attempt.cpp — see attempt.hpp.
+#include "model/attempt.hpp"
+
+#include <array>
+
+#include "codec/archive.hpp"
+
+namespace flurm::model {
+
+std::string_view outcome_name(Outcome outcome) {
+  constexpr auto kNames = std::to_array<std::string_view>(
+      {"none", "success", "error", "oom", "timeout", "stall", "preempted", "launch", "node", "cancelled", "requeued"});
+  const auto index = static_cast<std::size_t>(outcome);
+  return kNames[index < kNames.size() ? index : 0];
+}
+
+void fields(codec::Archive& ar, Attempt& a) {
+  ar("number", a.number);
+  ar("job", a.job);
+  ar("array_job", a.array_job);
+  ar("task", a.task);
+  ar("restart_count", a.restart_count);
+  ar("user_id", a.user_id);
+  ar("account", a.account);
+  ar("mcs_label", a.mcs_label);
+  ar("start", a.start);
+  ar("end", a.end);
+  ar("nodes", a.nodes);
+  ar("failed_node", a.failed_node);
+  ar("outcome", a.outcome);
+  ar("exit_code", a.exit_code);
+  ar("evidence", a.evidence);
+  ar("decision", a.decision);
+}
+
+void fields(codec::Archive& ar, Recovery& r) {
+  ar("retries", r.retries);
+  ar("avoided_nodes", r.avoided_nodes);
+  ar("stalled_at", r.stalled_at);
+  ar("evidence", r.evidence);
+  ar("is_undecided", r.is_undecided);
+  ar("base", r.base);
+  ar("reason", r.reason);
+}
+
+}  // namespace flurm::model

@@ -1,0 +1,33 @@
+// recovery/stall.cpp — see stall.hpp.
+#include "recovery/stall.hpp"
+
+#include <algorithm>
+
+namespace flurm::recovery {
+
+std::vector<std::string> watched_files(const model::JobRequest& request) {
+  if (!request.stall_file.empty()) return {request.stall_file.str()};
+  std::vector<std::string> files{request.std_out.str()};
+  if (!request.std_err.empty() && request.std_err.str() != files.front()) files.push_back(request.std_err.str());
+  std::erase(files, "/dev/null");
+  return files;
+}
+
+bool should_progress(const model::Job& job) {
+  return job.request->stall_timeout_s != 0 && job.state.running() && job.launched && !job.preempt_time &&
+         !job.state.has(model::job_flag::configuring | model::job_flag::stopped);
+}
+
+std::optional<std::uint64_t> StallDetector::add(const Sample& sample) {
+  if (!first_ || first_->digest != sample.digest) first_ = sample;
+  if (sample.begin_ms < first_->end_ms + timeout_ms_) return std::nullopt;
+  return (sample.begin_ms - first_->end_ms) / 1000;
+}
+
+std::uint64_t StallDetector::next_ms(std::uint64_t now_ms) const {
+  constexpr std::uint64_t kSamplesPerTimeout = 5;
+  const std::uint64_t regular = now_ms + timeout_ms_ / kSamplesPerTimeout;
+  return first_ ? std::min(regular, first_->end_ms + timeout_ms_) : regular;
+}
+
+}  // namespace flurm::recovery

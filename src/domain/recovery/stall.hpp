@@ -1,0 +1,39 @@
+// recovery/stall.hpp — decides from samples of a job's files whether the job has stalled.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "model/job.hpp"
+
+namespace flurm::recovery {
+
+/// The file name patterns whose change is the job's progress.
+std::vector<std::string> watched_files(const model::JobRequest& request);
+
+/// It has a stall timeout, its script runs, and nobody has suspended or stopped it.
+bool should_progress(const model::Job& job);
+
+/// For one run. Only two equal samples that are the timeout apart, with no failed one between them, prove a stall.
+class StallDetector {
+ public:
+  explicit StallDetector(std::uint32_t timeout_s) : timeout_ms_(std::uint64_t{timeout_s} * 1000) {}
+
+  /// A digest of the files, which were read between the two times.
+  struct Sample {
+    std::uint64_t digest = 0, begin_ms = 0, end_ms = 0;
+  };
+  /// Returns the seconds without a change, if they are a stall.
+  std::optional<std::uint64_t> add(const Sample& sample);
+  /// The files could not be read, or the job was not supposed to run.
+  void interrupt() { first_.reset(); }
+  /// When the sample after one at `now_ms` is due.
+  std::uint64_t next_ms(std::uint64_t now_ms) const;
+
+ private:
+  std::uint64_t timeout_ms_;
+  std::optional<Sample> first_;  // of those that equal the last
+};
+
+}  // namespace flurm::recovery

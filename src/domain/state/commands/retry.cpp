@@ -1,0 +1,208 @@
+// state/commands/retry.cpp — see state/retries.hpp; and the commands RetryChecked and JobStalled.
+#include "recovery/retry.hpp"
+
+#include "base/hostlist.hpp"
+#include "recovery/stall.hpp"
+#include "state/commands/handlers.hpp"
+#include "state/edit.hpp"
+#include "state/mail.hpp"
+#include "state/preempt.hpp"
+#include "state/retries.hpp"
+
+namespace flurm::state {
+namespace {
+
+using model::Job;
+using model::JobBase;
+using model::Outcome;
+
+Outcome outcome_of_end(const Job& job, Effect::End end) {
+  switch (job.state.base) {
+    case JobBase::complete:
+      return Outcome::success;
+    case JobBase::oom:
+      return Outcome::memory;
+    case JobBase::timeout:
+    case JobBase::deadline:
+      return Outcome::time;
+    case JobBase::preempted:
+      return Outcome::preempted;
+    case JobBase::node_fail:
+    case JobBase::boot_fail:
+      return Outcome::node;
+    case JobBase::failed:
+      if (job.reason == model::JobReason::inactive_limit) return Outcome::stall;
+      if (end == Effect::End::completed) return Outcome::error;
+      if (job.reason == model::JobReason::none) return Outcome::cancelled;  // scancel with KILL_FAIL_JOB
+      return job.reason == model::JobReason::launch_failed ? Outcome::launch : Outcome::error;
+    default:
+      return job.state.ended() ? Outcome::cancelled : Outcome::requeued;
+  }
+}
+
+bool has_running_step(const ClusterState& state, JobId id) {
+  bool found = false;
+  state.for_steps_of(id, [&](const auto& step) { found = found || step->running(); });
+  return found;
+}
+
+bool is_being_checked(const ClusterState& state, JobId id) {
+  bool found = false;
+  state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const EffectPtr& each) {
+    found = each->job == id && each->is<effect::CheckRetry>();
+    return each->job == id && !found;
+  });
+  return found;
+}
+
+model::Recovery& recovery_of(Job& job) { return job.recovery ? *job.recovery : job.recovery.emplace(); }
+
+std::string why_no_retry(const Job& job, Outcome outcome) {
+  if (!job.state.ended() || !recovery::retries_on(*job.request, outcome)) return "";
+  if (job.request->recovery_only_reports) return "Not retried: the site's RetryDefault is in mode report.";
+  if (!recovery::wants_retry(job, outcome))
+    return fmt::format("Not retried: --retry={} is used up.", job.request->retry_count);
+  return job.state.base == JobBase::cancelled ? "Not retried: the job was cancelled."
+                                              : "Not retried: a reservation or a usage limit ended the job.";
+}
+
+void record_attempt(ClusterState& state, JobId id, std::string decision) {
+  const Job& job = *state.job(id);
+  const Outcome outcome =
+      job.outcome == Outcome::none ? outcome_of_end(job, Effect::End::terminate) : recovery::final_outcome(job);
+  const bool blames_node = outcome == Outcome::node || outcome == Outcome::launch;
+  state.attempts.add({.job = id,
+                      .array_job = job.array ? job.array->array_job : JobId{0},
+                      .task = job.array ? job.array->task : kNoVal32,
+                      .restart_count = job.restart_count,
+                      .user_id = job.request->user_id,
+                      .account = job.request->account.str(),
+                      .mcs_label = job.request->mcs_label.str(),
+                      .start = job.start_time,
+                      .end = job.end_time,
+                      .nodes = job.allocation->nodes,
+                      .failed_node = blames_node ? recovery::suspect_node(job, outcome) : "",
+                      .outcome = outcome,
+                      .exit_code = job.exit_code,
+                      .evidence = job.recovery ? job.recovery->evidence : "",
+                      .decision = decision.empty() ? why_no_retry(job, outcome) : std::move(decision)});
+}
+
+void end_after_all(ClusterState& state, JobId id) {
+  edit_job(state, id, [](Job& job) {
+    job.state = {job.recovery->base, model::job_flag::completing};
+    job.reason = job.recovery->reason;
+    job.recovery->is_undecided = false;
+  });
+  mail_end(state, *state.job(id));
+}
+
+/// The nodes that the user has excluded stay so.
+void avoid_nodes(Job& job, model::JobRequest& request, const std::string& nodes) {
+  const auto hosts = [](const std::string& list) { return HostSet::parse(list).value_or(HostSet()); };
+  const HostSet own = hosts(request.exc_nodes.str()) - recovery::avoided_nodes(job);
+  request.exc_nodes = (own | hosts(nodes)).str();
+  job.recovery->avoided_nodes = (hosts(nodes) - own).str();
+}
+
+/// Returns why the update is rejected, if it is.
+Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
+  constexpr std::uint8_t kAppend = 1;
+  const std::uint16_t number = state.job(id)->recovery->retries + 1;
+  record_attempt(state, id,
+                 fmt::format("Retry {} of {}{}{}.", number, state.job(id)->request->retry_count,
+                             command.options.empty() ? "" : ", with " + command.options,
+                             command.avoided_nodes.empty() ? "" : ", avoiding " + command.avoided_nodes));
+  mail_requeue(state, *state.job(id));
+  edit_job(state, id, [&](Job& job) {
+    job.recovery->is_undecided = false;
+    job.recovery->retries = number;
+    auto request = std::make_shared<model::JobRequest>(*job.request);
+    avoid_nodes(job, *request, command.avoided_nodes);
+    if (request->open_mode == 0) request->open_mode = kAppend;  // the output may say why the last attempt failed
+    job.request = std::move(request);
+  });
+  finish_run(state, id, Restart::at_once);
+  return command.update ? apply_to(state, *command.update).code : Errc::success;
+}
+
+}  // namespace
+
+void note_end_of_run(const ClusterState& state, Job& job, Effect::End end) {
+  if (state.format < model::kRecoversJobs) return;
+  job.outcome = outcome_of_end(job, end);
+  const Job& running = *state.job(job.id);
+  if (job.request->retry_count == 0 || (job.outcome == Outcome::time && state.now < running.end_time)) return;
+  // A step can be reported after the script that it made fail.
+  const bool may_be_memory = job.outcome == Outcome::error && has_running_step(state, job.id);
+  if (!recovery::wants_retry(job, recovery::final_outcome(job)) &&
+      !(may_be_memory && recovery::wants_retry(job, Outcome::memory)))
+    return;
+  model::Recovery& own = recovery_of(job);
+  own.is_undecided = true;
+  own.base = job.state.base;
+  own.reason = job.reason;
+  job.state = {JobBase::pending, model::job_flag::completing | model::job_flag::requeue};
+  job.reason = job.priority == 0 ? running.reason : model::JobReason::none;
+}
+
+bool conclude_run(ClusterState& state, JobId id) {
+  const Job& job = *state.job(id);
+  if (state.format < model::kRecoversJobs || !job.allocation) return true;
+  if (job.recovery && is_being_checked(state, id)) return false;
+  if (is_undecided(job) && recovery::wants_retry(job, recovery::final_outcome(job))) {
+    add_effect(state, {.job = id, .restart_count = job.restart_count, .action = effect::CheckRetry{}});
+    return false;
+  }
+  if (is_undecided(job)) end_after_all(state, id);
+  record_attempt(state, id, "");
+  return true;
+}
+
+Reply apply_to(ClusterState& state, const RetryChecked& command) {
+  const EffectPtr effect = state.effects.get(command.effect);
+  if (!effect || !effect->is<effect::CheckRetry>()) return {.code = Errc::already_done};
+  remove_effect(state, command.effect);
+  const JobId id = effect->job;
+  const Job* job = state.job(id);
+  if (!job || job->restart_count != effect->restart_count || !job->state.completing())
+    return {.code = Errc::already_done};
+  std::string decision;
+  if (is_undecided(*job)) {
+    std::string refusal = command.refusal;
+    if (refusal.empty() && !command.update) return {.code = start_retry(state, id, command)};
+    if (refusal.empty()) {
+      const ClusterState before = state;
+      const Errc code = start_retry(state, id, command);
+      if (code == Errc::success) return {};
+      roll_back(state, before);
+      refusal = fmt::format("{} was rejected: {}", command.options, errc_text(code));
+    }
+    end_after_all(state, id);
+    decision = fmt::format("Not retried: {}.", refusal);
+  }
+  record_attempt(state, id, decision);
+  finish_run(state, id, Restart::after_delay);
+  return {.code = Errc::disabled, .text = decision};
+}
+
+Reply apply_to(ClusterState& state, const JobStalled& command) {
+  const Job* job = state.job(command.job);
+  if (!job || job->restart_count != command.restart_count || !recovery::should_progress(*job) ||
+      job->suspend_time != command.suspend_time)
+    return {.code = Errc::already_done};
+  const auto request = job->request;
+  if (!job->recovery || !job->recovery->stalled_at) {
+    edit_job(state, command.job, [&](Job& changed) {
+      recovery_of(changed).stalled_at = state.now;
+      changed.recovery->evidence = command.evidence;
+    });
+    if (!request->recovery_only_reports && request->warn_signal != 0) send_warning(state, command.job);
+  }
+  job = state.job(command.job);
+  if (is_ending_for_stall(*job) && state.now >= stall_deadline(*job))
+    end_running(state, command.job, JobBase::failed, model::JobReason::inactive_limit, Effect::End::terminate);
+  return {};
+}
+
+}  // namespace flurm::state
