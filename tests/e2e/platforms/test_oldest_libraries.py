@@ -6,7 +6,7 @@ import re
 import subprocess
 import unittest
 
-from harness import ROOT
+from harness import ROOT, built_programs
 from harness.accounted import Accounted
 from harness.cluster import main, wait_for
 from harness.guest import tool
@@ -24,7 +24,8 @@ int main(int argc, char** argv) {
   return MPI_Finalize();
 }
 """
-OVER_LOOPBACK = {"OMPI_MCA_btl_tcp_if_include": "lo", "OMPI_MCA_mpi_yield_when_idle": "1",
+# Open MPI names its shared memory by host, so the ranks of two nodes on one host would collide there.
+OVER_LOOPBACK = {"OMPI_MCA_btl": "self,tcp", "OMPI_MCA_btl_tcp_if_include": "lo", "OMPI_MCA_mpi_yield_when_idle": "1",
                  "OMPI_MCA_hwloc_base_binding_policy": "none"}
 # What depends most on a library's version or on the linker: TLS, plugins that call the program, Lua, HDF5, SOCI.
 OTHER_TESTS = (("admin/test_https.py", {}), ("nodes/test_spank.py", {}), ("jobs/test_job_submit.py", {}),
@@ -32,7 +33,9 @@ OTHER_TESTS = (("admin/test_https.py", {}), ("nodes/test_spank.py", {}), ("jobs/
 
 
 def setUpModule():
-    os.environ["FLURM_BIN"] = tool("oldest-build") + "/bin"
+    prefix = tool("oldest-build")
+    subprocess.run(["ln", "-sfT", os.path.abspath(built_programs() + "/../tests"), prefix + "/tests"], check=True)
+    os.environ["FLURM_BIN"] = prefix + "/bin"
 
 
 def output_of(*command):
