@@ -81,6 +81,15 @@ void check_gres_names(const conf::Config& config, const std::string& file, std::
         conf::Report{out, line.file, line.number}.warning(key, fmt::format("{} is ignored: it is not in GresTypes", value));
 }
 
+/// A rule may also be meant for a partition that scontrol creates.
+void check_retry_rules(const conf::Config& config, const conf::RetryRules& rules, const conf::Report& report) {
+  for (const auto& [key, lines] : {std::pair{"RetryDefault", &rules.defaults}, {"RetryMax", &rules.maxima}})
+    for (const conf::RetryRule& rule : *lines)
+      for (const std::string_view name : split_names(rule.partition))
+        if (std::ranges::none_of(config.partitions, [&](const auto& each) { return each.name == name; }))
+          report.warning(key, fmt::format("slurm.conf has no partition {}", name));
+}
+
 /// As the controller reads it, and then the files that only nodes read.
 void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
   const std::string folder = file.substr(0, file.rfind('/') + 1);
@@ -95,6 +104,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     conf::check_node_features(*config, {out, file, 0});
     check_plugstack(config->plugstack.empty() ? folder + "plugstack.conf" : config->plugstack, config->plugindir, out);
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
+    if (flurm_conf) check_retry_rules(*config, flurm_conf->retry_rules, {out, folder + "flurm.conf", 0});
     if (flurm_conf) check_lua_version(*config, flurm_conf->lua, {out, file, 0});
     if (flurm_conf) check_certificate(flurm_conf->web, config->slurm_user_name, {out, folder + "flurm.conf", 0});
     if (flurm_conf && config->job_submit_plugins.contains("lua"))

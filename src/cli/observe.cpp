@@ -46,7 +46,7 @@ Result<void> explain_job(const ObserveOptions& options, const std::string& job) 
                 "'{}' is not a valid job ID; use 12, 12_3 (array task) or 12+1 (heterogeneous job component)", job);
   Result<void> explained = print_report(options, "/api/jobs/" + named + "/explain", false);
   if (explained || explained.error().code != Errc::error) return explained;
-  const bool is_purged = explained.error().text.contains("not found");
+  const bool is_purged = explained.error().text.contains("not found") || explained.error().text.contains("no longer");
   return is_purged && print_report(options, "/api/jobs/" + named + "/attempts", false) ? Result<void>() : explained;
 }
 

@@ -23,11 +23,13 @@ std::string attempt_label(const Attempt& attempt) {
 }
 
 std::string how_it_ended(const Attempt& attempt) {
+  constexpr std::uint32_t kCannotOpenStreams = 53;  // the low bits of ESLURMD_IO_ERROR
   const std::uint32_t signal = attempt.exit_code & 0x7f;
   switch (attempt.outcome) {
     case Outcome::success:
       return "Succeeded.";
     case Outcome::error:
+      if (signal == kCannotOpenStreams) return "Could not open its output or input file.";
       return signal != 0 ? fmt::format("Ended with signal {}.", signal)
                          : fmt::format("Exited with code {}.", attempt.exit_code >> 8 & 0xff);
     case Outcome::memory:
@@ -183,6 +185,14 @@ void add_attempts(Report& report, const State& state, const model::Job& job) {
   };
   add_timeline(report, attempts, std::ranges::any_of(attempts, is_notable));
   add_retry_status(report, job);
+}
+
+std::optional<std::string> stall_evidence(const State& state, const model::Job& job) {
+  if (job.state.base != model::JobBase::failed) return std::nullopt;
+  if (job.outcome == Outcome::stall && job.recovery) return job.recovery->evidence;
+  const AttemptList attempts = has_finished_run(job) ? attempts_of(state, job) : AttemptList();
+  if (attempts.empty() || attempts.back()->outcome != Outcome::stall) return std::nullopt;
+  return attempts.back()->evidence;
 }
 
 Result<Report> attempts_of_job(const State& state, const Viewer& viewer, std::string_view label) {

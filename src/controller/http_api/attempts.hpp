@@ -8,6 +8,9 @@ namespace flurm::api {
 /// the job ran once.
 void add_attempts(Report& report, const State& state, const model::Job& job);
 
+/// If a stall has ended the job, which may be one of accounting.
+std::optional<std::string> stall_evidence(const State& state, const model::Job& job);
+
 /// Also of a job that has been purged. Errors: einval, invalid_job_id.
 Result<Report> attempts_of_job(const State& state, const Viewer& viewer, std::string_view label);
 

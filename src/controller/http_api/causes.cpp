@@ -136,8 +136,6 @@ std::optional<Failure> failure_of(const model::Job& job, std::string_view cancel
                                   : !canceller.empty() ? fmt::format("The job was cancelled by user {}.", canceller)
                                                        : "The job was cancelled."};
     case failed:
-      if (job.outcome == model::Outcome::stall && job.recovery)
-        return Failure{"stall", "The job stalled. " + job.recovery->evidence};
       return job.allocation ? exit_failure(job) : Failure{"not_started", "The job could not be started."};
     default:
       return std::nullopt;

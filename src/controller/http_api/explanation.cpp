@@ -66,7 +66,8 @@ class Explainer {
     const std::string ran = span_text(job_.run_time(now_)), nodes = job_.allocation ? job_.allocation->nodes : "";
     if (job_.state.ended())
       begin(!job_.allocation
-                ? fmt::format("ended as {} before it started.", model::job_state_name({job_.state.base, 0}))
+                ? fmt::format("ended as {} before it {}.", model::job_state_name({job_.state.base, 0}),
+                              job_.restart_count == 0 ? "started" : "could run again")
                 : fmt::format("ended as {} with exit code {} after {} on {}.",
                               model::job_state_name({job_.state.base, 0}), exit_code_text(job_.exit_code), ran, nodes));
     else if (state::is_undecided(job_))
@@ -82,7 +83,9 @@ class Explainer {
     else
       begin(fmt::format("has been running for {} on {} {}.", ran, nodes,
                         limit ? "and reaches its time limit at " + moment(job_.end_time) : "without a time limit"));
-    if (const std::optional<Failure> failure = failure_of(job_, details.canceller)) {
+    const std::optional<std::string> stall = stall_evidence(state_, job_);
+    if (const std::optional<Failure> failure =
+            stall ? Failure{"stall", "The job stalled. " + *stall} : failure_of(job_, details.canceller)) {
       out_.json.set("failure", Json::object().set("kind", failure->kind).set("text", failure->text));
       out_.text += "\nCause\n";
       say("  " + failure->text);

@@ -11,8 +11,9 @@ namespace {
 using Mode = conf::RetryRule::Mode;
 
 bool rule_covers(const conf::RetryRule& rule, Scope scope) {
-  const auto names = [](std::string_view list, const std::string& name) {
-    return name.empty() || std::ranges::count(split_names(list), name) != 0;
+  const auto names = [](std::string_view list, const std::string& wanted) {
+    const auto is_listed = [&](std::string_view name) { return std::ranges::count(split_names(list), name) != 0; };
+    return wanted.empty() || std::ranges::any_of(split_names(wanted), is_listed);
   };
   return names(scope.partitions, rule.partition) && names(scope.qos, rule.qos);
 }
@@ -82,6 +83,8 @@ Result<std::string> apply_options(conf::RetryOptions own, const conf::RetryRules
   request.recovery_only_reports = only_reports;
   request.retry_count = all.count.value_or(0);
   request.retry_on = all.on.value_or(model::retry_on::all);
+  if (!own.on && own.memory_percent > 100) request.retry_on |= model::retry_on::oom;
+  if (!own.on && own.time_percent > 100) request.retry_on |= model::retry_on::timeout;
   request.retry_memory_percent = all.memory_percent.value_or(100);
   request.retry_time_percent = all.time_percent.value_or(100);
   request.stall_timeout_s = all.stall_timeout_s.value_or(0);

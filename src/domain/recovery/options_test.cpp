@@ -91,6 +91,12 @@ TEST(Options, the_first_default_that_covers_the_job_counts) {
   EXPECT_EQ(site.request.retry_count, 1);
 }
 
+TEST(Options, a_factor_adds_its_cause_to_those_of_the_site) {
+  Site site({"partition=cpu,gpu --retry=2 --retry-on=node"}, {});
+  EXPECT_EQ(site.submit("--retry-mem=2x"), "");
+  EXPECT_EQ(site.request.retry_on, model::retry_on::node | model::retry_on::oom);
+}
+
 TEST(Options, reported_defaults_do_not_mix_with_those_of_the_job) {
   Site site({"mode=report --retry=2 --stall-timeout=5"}, {});
   site.submit("");

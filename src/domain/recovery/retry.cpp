@@ -60,6 +60,7 @@ bool retries_on(const model::JobRequest& request, Outcome outcome) {
 }
 
 bool wants_retry(const model::Job& job, Outcome outcome) {
+  if (outcome == Outcome::error && job.cancelled_by != kNoVal32) return false;  // scancel --signal=TERM
   return retries_on(*job.request, outcome) && !job.request->recovery_only_reports &&
          (job.recovery ? job.recovery->retries : 0) < job.request->retry_count;
 }

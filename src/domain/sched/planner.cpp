@@ -127,7 +127,9 @@ Result<void> Planner::within_limits(const View& view, const model::JobRequest& r
 
 Result<void> Planner::knows_names(const View& view, const model::JobRequest& request) {
   kept_->update_cluster(view);
-  return sched::knows_names(request, kept_->inventory.cluster(), view.settings);
+  const Cluster& cluster = kept_->inventory.cluster();
+  if (!request.exc_nodes.empty()) FLURM_TRY_VOID(cluster.nodes_of(request.exc_nodes));  // later, they may be deleted
+  return sched::knows_names(request, cluster, view.settings);
 }
 
 Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& request,

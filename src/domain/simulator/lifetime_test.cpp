@@ -65,10 +65,11 @@ std::string effect_of_disturbances(Recording& recorded) {
   return recorded.repeat_on(disturbed);
 }
 
-/// Without the statistics, which have a fixed size for each partition and user.
+/// Without the statistics, which have a fixed size for each partition and user, and the bounded record of attempts.
 std::size_t stored_size(state::ClusterState state) {
   state.totals = {};
   state.run_history = {};
+  state.attempts = {};
   return state::save(state).size();
 }
 

@@ -321,6 +321,7 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   const bool never_booted = failed && failed->asleep();  // no credential was made that would have to expire
   const bool never_started = state.format >= kHandlesFaultyNodes && failed && failed->has(node_flag::drain) &&
                              failed->base != model::NodeBase::down;
+  const TimeS recorded_since = std::max(job.submit_time, job.resize_time);
   job.priority_reached.clear();
   job.state = {JobBase::pending, job.state.flags & (job_flag::special_exit | job_flag::expediting)};
   if (job.state.has(job_flag::expediting) && !job.epilog_failed) {
@@ -342,6 +343,7 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   job.next_step = 0;
   job.used = {};
   job.outcome = model::Outcome::none;
+  if (job.request->retry_count != 0) job.cancelled_by = kNoVal32;
   if (job.recovery) job.recovery = model::Recovery{job.recovery->retries, job.recovery->avoided_nodes};
   job.started_by = model::StartedBy::unknown;
   job.start_time = job.end_time = job.suspend_time = job.resize_time = job.time_limit_signaled = job.preempt_time = {};
@@ -351,7 +353,16 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   if (state.settings.requeue_wait_s == 0) return;
   const bool is_delayed = restart == Restart::after_delay && !expedites(state, job) && !never_booted && !never_started;
   if (job.request->begin_time <= state.now && is_delayed) wait_a_while(state, job);
-  job.submit_time = job.submit_time == state.now ? state.now + 1 : state.now;  // as a job of its own
+  // Accounting tells the runs of a job apart by this time.
+  job.submit_time = state.format >= model::kRecoversJobs ? std::max(state.now, recorded_since + 1)
+                    : job.submit_time == state.now       ? state.now + 1
+                                                         : state.now;
+  if (restart == Restart::at_once && job.submit_time > std::max(state.now, job.request->begin_time)) {
+    auto request = std::make_shared<model::JobRequest>(*job.request);
+    request->begin_time = job.submit_time;
+    job.request = std::move(request);
+    job.eligible_time = eligible_after_requeue(state, job);
+  }
   job.accrue_time = accrues_from(state, job);
 }
 

@@ -24,6 +24,11 @@ class RestartSettings(unittest.TestCase):
             c.wait_log("slurmctld", "ctld.restart_needed settings=StateSaveLocation\n")
             c.wait_log("n1", "noded.restart_needed settings=SlurmdSpoolDir\n")
 
+    def test_slurm_user(self):
+        with Configured() as c:
+            self.assertRaises(AssertionError, c.reconfigure, "SlurmUser=root")
+            c.run("srun", "true")
+
     def test_cluster_name(self):
         with Configured() as c:
             c.running()

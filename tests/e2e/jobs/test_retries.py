@@ -59,11 +59,21 @@ class Retries(unittest.TestCase):
         """Its only node is not avoided."""
         c = self.c
         done = c.try_run("sbatch", "--parsable", "--wait", "-wn1", "--no-requeue", "--wrap", "echo x >>runs; exit 7",
-                         env={"FLURM_RETRY": "2"})
+                         env={"FLURM_RETRY": "4"})
         job = done.stdout.strip()
-        self.assertEqual((done.returncode, c.words("runs")), (7, ["x"] * 3))
+        self.assertEqual((done.returncode, c.words("runs")), (7, ["x"] * 5))
         c.wait_state(job, "FAILED")
-        self.assertEqual(last_text(c, job), "Exited with code 7. Not retried: --retry=2 is used up.")
+        wait_accounted(c, job, "REQUEUED", "REQUEUED", "REQUEUED", "REQUEUED", "FAILED")
+        self.assertEqual(last_text(c, job), "Exited with code 7. Not retried: --retry=4 is used up.")
+
+    def test_a_user_can_end_the_retries(self):
+        c = self.c
+        for commands in ("scancel -f -sTERM {}", "scancel -b -sKILL {}",
+                         "scontrol update job={} requeue=0; scancel -f -sUSR1 {}"):
+            job = c.submit("-o%j.out", script="#FLURM --retry=1\necho up; exec sleep 300")
+            c.wait_text(job + ".out", "up")
+            c.run("sh", "-ec", commands.replace("{}", job))
+            self.assertEqual(c.wait_end(job)["Restarts"], "0", commands)
 
     def test_other_causes_are_not_retried(self):
         job = self.c.submit(script="#FLURM --retry=2 --retry-on=node,oom\n" + FAILS_ONCE)
@@ -129,6 +139,12 @@ class Site(unittest.TestCase):
             job = c.submit(*options, script=FAILS_ONCE)
             self.assertEqual(c.wait_end(job)["JobState"], "FAILED")
         self.assertIn("mode report", last_text(c, job))
+
+    def test_an_unknown_partition_gets_a_warning(self):
+        c = self.c
+        self.assertNotIn("Retry", c.try_run(c.bin + "/flurm", "config", "check").stdout)
+        done = c.try_run(c.bin + "/flurm", "config", "check", env={"FLURM_RETRY_MAX": "partition=typo --retry=1"})
+        self.assertIn("RetryMax: slurm.conf has no partition typo", done.stdout + done.stderr)
 
     def test_maxima_of_the_site(self):
         c = self.c

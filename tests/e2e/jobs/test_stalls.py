@@ -5,7 +5,7 @@ import unittest
 
 from harness.attempts import IS_FIRST, explained, kill_leader, last_text, outcomes
 from harness.cluster import Cluster, wait_for
-from harness.configured import Configured
+from harness.configured import Configured, WithAccounting
 from harness.outages import hung_file_system
 from harness.slurm_site import main
 
@@ -77,6 +77,14 @@ class Stalls(unittest.TestCase):
     def test_output_that_cannot_be_watched_is_rejected(self):
         self.assertIn("needs an output file", self.c.refused("sbatch", "-o/dev/null", "--wrap=true",
                                                              env={"FLURM_STALL_TIMEOUT": "5"}))
+
+
+class Purged(unittest.TestCase):
+    def test_the_cause_outlives_the_job(self):
+        with WithAccounting("MinJobAge=2") as c:
+            job = c.submit(script="#FLURM --stall-timeout=0:01\nsleep 300")
+            wait_for(lambda: not c.job(job), 60, "the purge")
+            self.assertEqual(explained(c, job)["failure"]["kind"], "stall")
 
 
 class Failover(unittest.TestCase):

@@ -62,6 +62,7 @@ Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
       changed.state.flags &= ~job_flag::stopped;
       if (command.signal == kSigStop) changed.state.flags |= job_flag::stopped;
     });
+  note_signal(state, id, command.signal, command.uid);
   add_effect(state, {.job = id,
                      .restart_count = state.job(id)->restart_count,  // edit_job() may have replaced `job`
                      .action = effect::SignalJob{.signal = command.signal, .flags = command.flags}});

@@ -1,6 +1,8 @@
 // state/commands/retry.cpp — see state/retries.hpp; and the commands RetryChecked and JobStalled.
 #include "recovery/retry.hpp"
 
+#include <csignal>
+
 #include "base/hostlist.hpp"
 #include "recovery/stall.hpp"
 #include "state/commands/handlers.hpp"
@@ -60,10 +62,10 @@ model::Recovery& recovery_of(Job& job) { return job.recovery ? *job.recovery : j
 std::string why_no_retry(const Job& job, Outcome outcome) {
   if (!job.state.ended() || !recovery::retries_on(*job.request, outcome)) return "";
   if (job.request->recovery_only_reports) return "Not retried: the site's RetryDefault is in mode report.";
+  if (job.cancelled_by != kNoVal32) return "Not retried: scancel ended the job.";
   if (!recovery::wants_retry(job, outcome))
     return fmt::format("Not retried: --retry={} is used up.", job.request->retry_count);
-  return job.state.base == JobBase::cancelled ? "Not retried: the job was cancelled."
-                                              : "Not retried: a reservation or a usage limit ended the job.";
+  return "Not retried: a reservation or a usage limit ended the job.";
 }
 
 void record_attempt(ClusterState& state, JobId id, std::string decision) {
@@ -144,6 +146,11 @@ void note_end_of_run(const ClusterState& state, Job& job, Effect::End end) {
   own.reason = job.reason;
   job.state = {JobBase::pending, model::job_flag::completing | model::job_flag::requeue};
   job.reason = job.priority == 0 ? running.reason : model::JobReason::none;
+}
+
+void note_signal(ClusterState& state, JobId id, std::uint16_t signal, std::uint32_t uid) {
+  if (state.job(id)->request->retry_count != 0 && (signal == SIGINT || signal == SIGTERM || signal == SIGKILL))
+    edit_job(state, id, [&](Job& job) { job.cancelled_by = uid; });
 }
 
 bool conclude_run(ClusterState& state, JobId id) {

@@ -10,6 +10,7 @@
 #include "state/power.hpp"
 #include "state/reports.hpp"
 #include "state/step_ports.hpp"
+#include "state/retries.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -199,6 +200,7 @@ Reply apply_to(ClusterState& state, const SignalStep& command) {
     add_effect(state, {.job = command.job,
                        .restart_count = job->restart_count,
                        .action = effect::SignalJob{.signal = signal, .flags = kill_flag::job_batch}});
+    if (command.uid == job->request->user_id) note_signal(state, command.job, signal, command.uid);
     return {};
   }
   if (const Step* step = state.step(command.job, command.step); step && step->queued()) {
