@@ -216,7 +216,7 @@ io::Task<> Effects::until_over(io::FairGate& gate, const Effect& effect,
                                std::function<io::Task<Tried>(unsigned attempt)> try_once) {
   const std::uint64_t epoch = leadership_epoch_;
   const std::uint32_t user = user_of(*context_.replica.snapshot(), effect);
-  for (unsigned attempt = 0; epoch == leadership_epoch_; ++attempt) {
+  for (unsigned attempt = 0; leads_ && epoch == leadership_epoch_; ++attempt) {
     auto turn = gate.enter(user);
     co_await turn;
     Tried tried{.over = true};
@@ -233,12 +233,12 @@ io::Task<> Effects::until_over(io::FairGate& gate, const Effect& effect,
 
 io::Task<bool> Effects::prologs_completed(Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
-  while (epoch == leadership_epoch_ && awaits_prologs(context_, effect.job) &&
+  while (leads_ && epoch == leadership_epoch_ && awaits_prologs(context_, effect.job) &&
          job_of(*context_.replica.snapshot(), effect)) {
     auto pause = rest(kPrologPollMs);
     co_await pause;
   }
-  co_return epoch == leadership_epoch_;
+  co_return leads_ && epoch == leadership_epoch_;
 }
 
 io::Task<> Effects::launch(Effect effect) {

@@ -42,6 +42,7 @@ io::Task<> Effects::reduce_memory(state::Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
   auto launch = launched(effect);
   co_await launch;
+  if (epoch != leadership_epoch_) co_return;
   state::MemoryReduced result{.effect = effect.id, .mib = effect.as<state::effect::ReduceMemory>().mib};
   if (result.mib == 0) {
     auto measuring = measured_memory_limit(effect);
@@ -88,7 +89,7 @@ io::Task<std::uint32_t> Effects::measured_memory_limit(state::Effect effect) {
   std::shared_ptr<const model::Job> job;
   for (;;) {
     job = job_of(*context_.replica.snapshot(), effect);
-    if (epoch != leadership_epoch_ || !has_allocation(job)) co_return 0;
+    if (!leads_ || epoch != leadership_epoch_ || !has_allocation(job)) co_return 0;
     // A suspended job may not have reached its usual size.
     const TimeS due = job->start_time + job->suspended_s + std::int64_t{job->request->mem_update_delay} * 60;
     const std::int64_t left_s = job->state.suspended() ? kMemoryPollS : due - io::now();
