@@ -61,8 +61,8 @@ Result<conf::RetryOptions> options_of(const model::JobPayload& payload) {
   return options;
 }
 
-Result<std::string> apply_options(conf::RetryOptions own, const conf::RetryRules& rules, Scope scope, bool may_requeue,
-                                  model::JobRequest& request) {
+Result<std::string> apply_options(const conf::RetryOptions& own, const conf::RetryRules& rules, Scope scope,
+                                  bool may_requeue, model::JobRequest& request) {
   conf::RetryOptions all = own;
   const auto site = std::ranges::find_if(rules.defaults, [&](const auto& rule) { return rule_covers(rule, scope); });
   const bool only_reports = site != rules.defaults.end() && site->mode == Mode::report && own.empty();

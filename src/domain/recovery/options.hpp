@@ -18,8 +18,8 @@ Result<conf::RetryOptions> options_of(const model::JobPayload& payload);
 
 /// Stores the options in `request`. `may_requeue`: without it, the site's defaults give the job no retries.
 /// Returns a warning for the user, or an empty string. Errors: einval, with a message for the user.
-Result<std::string> apply_options(conf::RetryOptions own, const conf::RetryRules& rules, Scope scope, bool may_requeue,
-                                  model::JobRequest& request);
+Result<std::string> apply_options(const conf::RetryOptions& own, const conf::RetryRules& rules, Scope scope,
+                                  bool may_requeue, model::JobRequest& request);
 
 /// Lowers the request to the maxima that are enforced. The job may have moved since its submission.
 void limit_to_maxima(const conf::RetryRules& rules, Scope scope, model::JobRequest& request);
