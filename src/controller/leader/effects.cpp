@@ -238,7 +238,7 @@ io::Task<bool> Effects::prologs_completed(Effect effect) {
     auto pause = rest(kPrologPollMs);
     co_await pause;
   }
-  co_return leads_&& epoch == leadership_epoch_;
+  co_return epoch == leadership_epoch_&& leads_;
 }
 
 io::Task<> Effects::launch(Effect effect) {

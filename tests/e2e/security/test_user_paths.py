@@ -115,8 +115,8 @@ class UserPaths(unittest.TestCase):
             self.client("srun " + STEPS[option].format(path=path, pattern=str(path)[:-1] + "%t"))
         elif option == "sbcast":
             self.client(f"salloc sbcast -f -p /bin/true {path}")
-        elif option == "tmpdir":
-            c.wait_end(c.submit("-o/dev/null", f"--export=ALL,TMPDIR={path}", user="bob"), 120)
+        elif option == "tmpdir":  # with --export, it would load the profile that another thread breaks
+            c.wait_end(c.submit("-o/dev/null", env={"TMPDIR": str(path)}, user="bob"), 120)
         elif option == "profile":
             c.write(c.home("bob") / ".profile", f". {path}", "bob")
             job = c.submit("-o/dev/null", "--export=NONE", user="bob")  # it is held if the profile fails
