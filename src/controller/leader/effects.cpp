@@ -238,7 +238,8 @@ io::Task<bool> Effects::prologs_completed(Effect effect) {
     auto pause = rest(kPrologPollMs);
     co_await pause;
   }
-  co_return epoch == leadership_epoch_&& leads_;
+  const bool has_led = leads_ && epoch == leadership_epoch_;
+  co_return has_led;
 }
 
 io::Task<> Effects::launch(Effect effect) {
