@@ -6,6 +6,7 @@
 #include <span>
 
 #include "conf/values.hpp"
+#include "http_api/causes.hpp"
 #include "http_api/usage_review.hpp"
 #include "recovery/retry.hpp"
 #include "state/retries.hpp"
@@ -23,7 +24,6 @@ std::string attempt_label(const Attempt& attempt) {
 }
 
 std::string how_it_ended(const Attempt& attempt) {
-  constexpr std::uint32_t kCannotOpenStreams = 53;  // the low bits of ESLURMD_IO_ERROR
   const std::uint32_t signal = attempt.exit_code & 0x7f;
   switch (attempt.outcome) {
     case Outcome::success:
@@ -58,7 +58,7 @@ std::string attempt_text(const Attempt& attempt) {
   return text;
 }
 
-Json attempt_json(const Attempt& attempt, const std::string& text) {
+Json attempt_json(const Attempt& attempt) {
   return Json::object()
       .set("job_id", attempt.job.v)
       .set("label", attempt_label(attempt))
@@ -69,7 +69,7 @@ Json attempt_json(const Attempt& attempt, const std::string& text) {
       .set("outcome", model::outcome_name(attempt.outcome))
       .set("exit_code", exit_code_text(attempt.exit_code))
       .set("failed_node", attempt.failed_node)
-      .set("text", text);
+      .set("text", attempt_text(attempt));
 }
 
 std::string start_text(TimeS time) {
@@ -79,9 +79,9 @@ std::string start_text(TimeS time) {
   return localtime_r(&seconds, &local) && std::strftime(text, sizeof text, "%F %T", &local) != 0 ? text : "unknown";
 }
 
-std::string attempt_line(const Attempt& attempt, std::string_view name, const std::string& text) {
+std::string attempt_line(const Attempt& attempt, std::string_view name) {
   return printable(fmt::format("  {:>3}  {}  {:>10}  {}  {}", name, start_text(attempt.start),
-                               span_text(attempt.end - attempt.start), attempt.nodes, text)) +
+                               span_text(attempt.end - attempt.start), attempt.nodes, attempt_text(attempt))) +
          "\n";
 }
 
@@ -91,8 +91,8 @@ void add_timeline(Report& report, const AttemptList& attempts, bool has_text) {
   Json list = Json::list();
   if (has_text) report.text += "\nAttempts\n" + (omitted != 0 ? fmt::format("  ({} earlier ones)\n", omitted) : "");
   for (const Attempt* each : std::span(attempts).subspan(omitted)) {
-    list.add(attempt_json(*each, attempt_text(*each)));
-    if (has_text) report.text += attempt_line(*each, std::to_string(each->restart_count + 1), attempt_text(*each));
+    list.add(attempt_json(*each));
+    if (has_text) report.text += attempt_line(*each, std::to_string(each->restart_count + 1));
   }
   report.json.set("attempts", list);
 }
@@ -217,8 +217,8 @@ Result<Report> attempts_on_node(const State& state, const Viewer& viewer, std::s
     ++counts[each->outcome];
     if (shown == kShownMax || !may_see(viewer, *each)) continue;
     ++shown;
-    list.add(attempt_json(*each, attempt_text(*each)));
-    lines += attempt_line(*each, fmt::format("{:>10}", attempt_label(*each)), attempt_text(*each));
+    list.add(attempt_json(*each));
+    lines += attempt_line(*each, fmt::format("{:>10}", attempt_label(*each)));
   }
   for (const auto& [outcome, count] : counts) {
     by_outcome.set(model::outcome_name(outcome), count);

@@ -41,7 +41,6 @@ std::vector<const model::Job*> jobs_named_by(const State& state, const model::Jo
 }
 
 Failure exit_failure(const model::Job& job) {
-  constexpr std::uint32_t kCannotOpenStreams = 53;  // the low bits of ESLURMD_IO_ERROR
   const model::JobRequest& request = *job.request;
   const std::uint32_t signal = job.exit_code & 0x7f, code = job.exit_code >> 8 & 0xff;
   if (signal == kCannotOpenStreams) {
