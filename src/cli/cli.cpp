@@ -219,7 +219,7 @@ void observing_commands(CLI::App& app, int& status) {
   auto* explain = add(app, "explain", "explain why a job is pending or failed, and how it used its resources");
   explain->add_option("JOB", job, "job ID, such as 12, 12_3 or 12+1");
   static std::string explained_node;
-  explain->add_option("--node", explained_node, "list the latest attempts of jobs on this node instead")
+  explain->add_option("--node", explained_node, "show this node's health and the latest attempts of jobs on it instead")
       ->type_name("NAME")
       ->excludes("JOB");
   explain->callback([&] {
@@ -262,6 +262,31 @@ void observing_commands(CLI::App& app, int& status) {
   add(*federation, "status", "show the member clusters, and the jobs locked by unreachable ones")
       ->callback(page("/api/v1/federation", false));
   federation_commands(*federation, status);
+}
+
+void report_commands(CLI::App& app, int& status) {
+  static ObserveOptions options;
+  auto* parent = app.add_subcommand("report", "report on the cluster's goodput and the health of its nodes");
+  parent->require_subcommand(1);
+  const auto add = [&](const char* name, const char* what) {
+    auto* command = parent->add_subcommand(name, what);
+    command->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
+    command->add_flag("--json", options.json, "print JSON");
+    return command;
+  };
+  static unsigned days = 7;
+  static std::string until;
+  auto* goodput = add("goodput", "show the CPU and GPU hours that were useful, idle or lost, and the worst nodes and jobs");
+  goodput->add_option("--days", days, "length of the period (default: 7)")->type_name("N")->check(CLI::Range(1, 400));
+  goodput->add_option("--until", until, "its last day, in UTC, such as 2026-01-31 (default: today)")->type_name("DATE");
+  goodput->callback([&] {
+    if (until.find_first_not_of("0123456789-") != std::string::npos)
+      throw CLI::ValidationError("--until", "expected a date such as 2026-01-31");
+    status = report(print_report(options, "/api/goodput", false, fmt::format("days={}&until={}&", days, until)));
+  });
+  add("nodes", "list the nodes that are suspect, quarantined, avoided or due for a check")->callback([&] {
+    status = report(print_report(options, "/api/node-health", false));
+  });
 }
 
 void audit_command(CLI::App& app, int& status) {
@@ -401,6 +426,7 @@ void simulate_command(CLI::App& app, int& status) {
   option("--compare", "FILE", options.compare, "proposed slurm.conf");
   option("--set", "KEY=VALUE", options.settings, "proposed setting, such as BackfillOrder=shortest");
   option("--compare-accounts", "FILE", options.compare_accounts, "proposed changes to accounts or QOS");
+  option("--faults", "OPTIONS", options.faults, "inject failures, such as 'nodes=2% fail=30% seed=1'");
   option("--report", "FILE", options.report, "write an HTML report with charts");
   option("--schedule", "FILE", options.schedule, "write each job's start, end and nodes as CSV");
   option("--forecasts", "N", options.forecasts, "check the forecasts of 'flurm explain' for every Nth pending job")
@@ -447,6 +473,7 @@ int run(int argc, char** argv) {
   config_plan_command(*config, status);
   simulate_command(app, status);
   observing_commands(app, status);
+  report_commands(app, status);
   audit_command(app, status);
   local_commands(app, status);
   cluster_commands(app, status);

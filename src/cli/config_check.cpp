@@ -18,6 +18,7 @@
 #include "conf/ipmi_conf.hpp"
 #include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/power.hpp"
 #include "conf/plugin_files.hpp"
 #include "conf/profile_conf.hpp"
 #include "conf/required_features.hpp"
@@ -82,12 +83,21 @@ void check_gres_names(const conf::Config& config, const std::string& file, std::
 }
 
 /// A rule may also be meant for a partition that scontrol creates.
-void check_retry_rules(const conf::Config& config, const conf::RetryRules& rules, const conf::Report& report) {
-  for (const auto& [key, lines] : {std::pair{"RetryDefault", &rules.defaults}, {"RetryMax", &rules.maxima}})
-    for (const conf::RetryRule& rule : *lines)
-      for (const std::string_view name : split_names(rule.partition))
-        if (std::ranges::none_of(config.partitions, [&](const auto& each) { return each.name == name; }))
-          report.warning(key, fmt::format("slurm.conf has no partition {}", name));
+void check_recovery_rules(const conf::Config& config, const conf::FlurmConf& own, const conf::Report& report) {
+  const auto check_partitions = [&](const char* key, const std::string& list) {
+    for (const std::string_view name : split_names(list))
+      if (std::ranges::none_of(config.partitions, [&](const auto& each) { return each.name == name; }))
+        report.warning(key, fmt::format("slurm.conf has no partition {}", name));
+  };
+  for (const conf::RetryRule& rule : own.retry_rules.defaults) check_partitions("RetryDefault", rule.partition);
+  for (const conf::RetryRule& rule : own.retry_rules.maxima) check_partitions("RetryMax", rule.partition);
+  const conf::RecoveryPolicy& policy = own.recovery_policy;
+  for (const conf::IdleGpuRule& rule : policy.idle_gpus) check_partitions("IdleGpus", rule.partition);
+  check_partitions("NodeCheck", policy.node_check.partition);
+  if (policy.node_check.reboots && !conf::reboot_action(config))
+    report.warning("NodeCheck", "reboot has no effect without RebootProgram in slurm.conf");
+  if (!policy.idle_gpus.empty() && config.job_acct_gather_type == "jobacct_gather/none")
+    report.warning("IdleGpus", "GPUs are not measured without JobAcctGatherType in slurm.conf");
 }
 
 /// As the controller reads it, and then the files that only nodes read.
@@ -104,7 +114,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     conf::check_node_features(*config, {out, file, 0});
     check_plugstack(config->plugstack.empty() ? folder + "plugstack.conf" : config->plugstack, config->plugindir, out);
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
-    if (flurm_conf) check_retry_rules(*config, flurm_conf->retry_rules, {out, folder + "flurm.conf", 0});
+    if (flurm_conf) check_recovery_rules(*config, *flurm_conf, {out, folder + "flurm.conf", 0});
     if (flurm_conf) check_lua_version(*config, flurm_conf->lua, {out, file, 0});
     if (flurm_conf) check_certificate(flurm_conf->web, config->slurm_user_name, {out, folder + "flurm.conf", 0});
     if (flurm_conf && config->job_submit_plugins.contains("lua"))

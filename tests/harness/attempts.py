@@ -1,8 +1,10 @@
-"""What the tests of retries and stalls share."""
+"""What the tests of retries, stalls and bad nodes share."""
 
 import json
+import os
+from pathlib import Path
 
-from harness.cluster import kill, wait_for
+from harness.cluster import Cluster, kill, wait_for
 
 IS_FIRST = '[ -z "$SLURM_RESTART_COUNT" ]'
 
@@ -17,6 +19,26 @@ def outcomes(c, job):
 
 def last_text(c, job):
     return explained(c, job)["attempts"][-1]["text"]
+
+
+def health(c, node):
+    return explained(c, "--node", node)["health"]
+
+
+def events(c, node):
+    return [each["kind"] for each in health(c, node)["events"]]
+
+
+def report(c, *words, **options):
+    return json.loads(c.run(c.bin + "/flurm", "report", *words, "--json", **options))
+
+
+def local_cluster(flurm_extra, **options):
+    """With three controllers."""
+    c = Cluster(controllers=3, **options)
+    os.makedirs(c.dir + "/etc")
+    Path(c.dir, "etc/flurm.extra").write_text(flurm_extra.replace("{work}", c.work))
+    return c
 
 
 def kill_leader(c):

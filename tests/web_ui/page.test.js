@@ -73,7 +73,7 @@ withPage('the keyboard finds one of many jobs', {}, async (page, see) => {
 withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
   run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
   for (const [name, text] of [['Nodes', '<b>fan</b>'], ['Plan', 'drained: <b>fan</b>'], ['History', 'need an accounting daemon'],
-    ['Trends', '8 in all'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Controllers', 'leader'],
+    ['Trends', '8 in all'], ['Goodput', 'Idle in jobs'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Controllers', 'leader'],
     ['Queue', 'Nodes / reason']]) {
     await page.getByRole('link', {name}).click();
     await see(text);

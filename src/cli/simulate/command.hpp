@@ -9,7 +9,7 @@ namespace flurm::cli {
 
 /// See docs/admin/simulation.md.
 struct SimulateOptions {
-  std::string jobs, reservations, since, until;
+  std::string jobs, reservations, since, until, faults;
   bool accounting = false, queue = false;
   std::string config, local_dir, compare;
   std::vector<std::string> accounts, compare_accounts, settings;

@@ -29,6 +29,12 @@ std::optional<std::string> companion_text(const ScenarioFiles& files, const char
   return std::nullopt;
 }
 
+bool is_of_flurm_conf(const std::string& setting) {
+  const std::string name = conf::lower(setting.substr(0, setting.find('=')));
+  return setting.contains('=') && (name.starts_with("backfill") ||
+                                   conf::has_option("badnodes,nodecheck,retrydefault,retrymax,shardplacement", name));
+}
+
 /// In a file, an unknown or unimplemented setting is a warning. Here it would make the comparison meaningless.
 Result<void> check_setting(const std::string& setting, bool is_flurms) {
   Diagnostics problems;
@@ -63,6 +69,8 @@ Result<void> load_companions(const ScenarioFiles& files, const std::string& poli
   const std::string text = companion_text(files, "flurm.conf", out).value_or("") + policy_lines;
   FLURM_TRY(const conf::FlurmConf flurm_conf, conf::parse_flurm_conf(text, "flurm.conf", read_conf, {}, out));
   scenario.policy = flurm_conf.backfill;
+  scenario.recovery_policy = flurm_conf.recovery_policy;
+  scenario.retry_rules = flurm_conf.retry_rules;
   return {};
 }
 
@@ -70,8 +78,9 @@ Result<void> load_companions(const ScenarioFiles& files, const std::string& poli
 
 Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::Notes& warnings) {
   std::string text = files.text, policy_lines;
-  for (const std::string& setting : files.settings) {
-    const bool is_flurms = conf::lower(setting).starts_with("backfill");
+  for (std::string setting : files.settings) {
+    const bool is_flurms = is_of_flurm_conf(setting);
+    if (is_flurms && !setting.contains('"')) setting.insert(setting.find('=') + 1, 1, '"') += '"';
     FLURM_TRY_VOID(check_setting(setting, is_flurms));
     (is_flurms ? policy_lines : text) += "\n" + setting;
   }

@@ -1,6 +1,7 @@
 // cli/simulate/experiment.cpp — see experiment.hpp.
 #include "cli/simulate/experiment.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "cli/history.hpp"
@@ -121,6 +122,19 @@ Result<void> load_queue(const state::ClusterState& state, Experiment& out) {
   return {};
 }
 
+Result<void> add_faults(const std::string& text, Experiment& out) {
+  FLURM_TRY(const simulator::FaultOptions options, simulator::parse_faults(text));
+  const auto is_users = [&](const workload::Job& job) { return job.request.user == options.user; };
+  if (!options.user.empty() && std::ranges::none_of(out.workload.jobs, is_users))
+    return fail(Errc::einval, "user {} has no job", options.user);
+  for (Variant& variant : out.variants) {
+    FLURM_TRY(variant.scenario.faults, simulator::Faults::make(options, variant.state));
+  }
+  out.workload.notes.emplace_back(
+      "A failed job is not submitted again. It is retried from its start only if RetryDefault says so.");
+  return {};
+}
+
 Result<std::vector<Variant>> load_variants(const SimulateOptions& options, ScenarioFiles files,
                                            workload::Notes& warnings) {
   std::vector<Variant> variants(1, {.name = "baseline", .description = files.path});
@@ -152,6 +166,9 @@ Result<Experiment> prepare_experiment(const SimulateOptions& options) {
   workload::Notes warnings;
   FLURM_TRY(out.variants, load_variants(options, files, warnings));
   FLURM_TRY_VOID(options.queue ? load_queue(live.state, out) : load_history(options, files.path, out));
+  if (!options.faults.empty()) {
+    FLURM_TRY_VOID(Input{"--faults"}.named(add_faults(options.faults, out)));
+  }
   workload::Notes& notes = out.workload.notes;
   notes.insert(notes.end(), warnings.begin(), warnings.end());
   std::set<std::string> seen;

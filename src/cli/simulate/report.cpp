@@ -137,6 +137,42 @@ std::vector<Group> most_affected(std::vector<Group> groups, double sign) {
   return groups;
 }
 
+Section faults_section(const SimulationReport& report) {
+  using simulator::kWidthClasses;
+  const auto& all = report.outcomes;
+  Section out{.title = "Failures and nodes", .rows = {{"", "baseline", "proposed", "change"}}};
+  if (all.size() == 1) out.rows.front().resize(2);
+  const auto add_count = [&](const char* name, std::size_t simulator::NodeOutcome::* count) {
+    add_figure(out, name, all, integer_text, [&](const auto& each) { return each.nodes.*count; });
+  };
+  if (report.experiment.variants.front().scenario.faults) {
+    for (std::size_t i = 0; i < kWidthClasses.size(); ++i) {
+      if (all.front().runs[i].runs == 0) continue;
+      const std::string width = i == 0 ? "1 node"
+                                : i + 1 == kWidthClasses.size()
+                                    ? fmt::format("{} or more nodes", kWidthClasses[i])
+                                    : fmt::format("{} to {} nodes", kWidthClasses[i], kWidthClasses[i + 1] - 1);
+      add_figure(out, ("failed runs on " + width).c_str(), all, percent_text, [&](const auto& each) {
+        return static_cast<double>(each.runs[i].failed) /
+               static_cast<double>(std::max<std::uint64_t>(each.runs[i].runs, 1));
+      });
+    }
+    add_figure(out, "CPU hours of failed runs", all, integer_text,
+               [](const auto& each) { return each.failed_cpu_s / 3600; });
+    add_count("bad nodes", &simulator::NodeOutcome::bad);
+    add_count("quarantines of bad nodes", &simulator::NodeOutcome::right_quarantines);
+    add_count("quarantines of sound nodes", &simulator::NodeOutcome::wrong_quarantines);
+    add_count("reports of bad nodes", &simulator::NodeOutcome::right_reports);
+    add_count("reports of sound nodes", &simulator::NodeOutcome::wrong_reports);
+  }
+  if (all.front().nodes.checks + all.back().nodes.checks != 0) {
+    add_count("node checks", &simulator::NodeOutcome::checks);
+    add_figure(out, "longest time between checks", all, duration_text,
+               [](const auto& each) { return each.nodes.longest_unchecked_s; });
+  }
+  return out;
+}
+
 Section fidelity_section(const simulator::Fidelity& fidelity) {
   if (fidelity.jobs == 0) return {};
   Section out{.title = "Baseline against the recorded waits", .rows = {{"", "recorded", "baseline", "difference"}}};
@@ -169,7 +205,8 @@ Section skipped_section(const workload::Tallies& skipped) {
 }  // namespace
 
 std::vector<Section> report_sections(const SimulationReport& report, std::size_t rows_max) {
-  std::vector<Section> out = {inputs_section(report), summary_section(report.statistics), incomplete_section(report)};
+  std::vector<Section> out = {inputs_section(report), summary_section(report.statistics), incomplete_section(report),
+                              faults_section(report)};
   for (const auto& [by, groups] : report.statistics.breakdowns) {
     if (by == "user") {
       out.push_back(groups_section("Users who gain most", by, most_affected(groups, -1), rows_max / 2));

@@ -38,6 +38,20 @@ json json_of(const simulator::Group& group, const std::vector<Variant>& variants
   return out;
 }
 
+json faults_json(const simulator::Outcome& outcome) {
+  const simulator::NodeOutcome& nodes = outcome.nodes;
+  json out = {{"failed_cpu_s", outcome.failed_cpu_s},         {"bad_nodes", nodes.bad},
+              {"bad_nodes_quarantined", nodes.found},         {"right_quarantines", nodes.right_quarantines},
+              {"wrong_quarantines", nodes.wrong_quarantines}, {"right_reports", nodes.right_reports},
+              {"wrong_reports", nodes.wrong_reports}};
+  for (std::size_t i = 0; i < outcome.runs.size(); ++i)
+    out["by_width"].push_back({{"min_nodes", simulator::kWidthClasses[i]},
+                               {"runs", outcome.runs[i].runs},
+                               {"failed", outcome.runs[i].failed},
+                               {"failed_by_nodes", outcome.runs[i].failed_by_nodes}});
+  return out;
+}
+
 json variant_json(const SimulationReport& report, std::size_t i) {
   const simulator::ScenarioTotals& totals = report.statistics.totals[i];
   json out = {{"description", report.experiment.variants[i].description},
@@ -48,6 +62,9 @@ json variant_json(const SimulationReport& report, std::size_t i) {
               {"never_started", json_of(totals.never_started)},
               {"cut_short", json_of(totals.cut_short)}};
   if (totals.gpu_utilization) out["gpu_utilization"] = *totals.gpu_utilization;
+  if (report.experiment.variants[i].scenario.faults) out["faults"] = faults_json(report.outcomes[i]);
+  if (const simulator::NodeOutcome& nodes = report.outcomes[i].nodes; nodes.checks != 0)
+    out["node_checks"] = {{"count", nodes.checks}, {"longest_interval_s", nodes.longest_unchecked_s}};
   if (!report.forecasts.empty())
     out["forecasts"] = {{"by_time_limits", json_of(report.forecasts[i][0])},
                         {"likely", json_of(report.forecasts[i][1])}};

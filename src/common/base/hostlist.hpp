@@ -44,6 +44,8 @@ class HostSet {
   HostSet() = default;
   explicit HostSet(std::vector<std::string> hosts);
   static Result<HostSet> parse(std::string_view expression, std::size_t hosts_max = kMaxHosts);
+  /// For a list that has been checked before: empty if it is malformed.
+  static HostSet of(std::string_view expression) { return parse(expression).value_or(HostSet()); }
 
   const std::vector<std::string>& names() const { return names_; }
   std::size_t size() const { return names_.size(); }

@@ -105,6 +105,8 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
   controller_.lua = flurm_conf_.lua;
   controller_.backfill_policy = flurm_conf_.backfill;
   controller_.retry_rules = flurm_conf_.retry_rules;
+  controller_.recovery_policy = flurm_conf_.recovery_policy;
+  controller_.node_user = {.uid = setup.node_user, .gid = setup.node_group};
   controller_.check_retry = [this](std::shared_ptr<const model::Job> job) {
     return check_retry(controller_, std::move(job));
   };

@@ -55,6 +55,7 @@ struct Setup {
   Membership membership;
   std::uint32_t slurm_user = 0;  ///< uid of SlurmUser
   std::uint32_t node_user = 0;   ///< uid that node daemons run as
+  std::uint32_t node_group = 0;
   std::string host;              ///< this machine, without the domain
   bool migrates = false;         ///< a slurmctld may run: a new cluster begins in mode shadow
   bool keeps_updates = false;    ///< -R: partitions and exceptions from power saving stay as scontrol left them

@@ -597,6 +597,7 @@ Result<void> run_service(const ServiceOptions& options) {
   const daemon::Needs needs = needs_of(options, plan);
   Setup setup{.config_file = options.config_file, .loaded = std::move(plan.loaded), .flurm_conf = std::move(plan.flurm_conf),
               .membership = std::move(plan.membership), .slurm_user = plan.slurm_user.uid, .node_user = plan.node_user.uid,
+              .node_group = plan.node_user.gid,
               .host = short_host_name(), .migrates = plan.migrates};
   setup.keeps_updates = options.keeps_updates;
   if (options.checks_migration) {

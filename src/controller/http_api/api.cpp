@@ -8,9 +8,11 @@
 #include "http_api/explanation.hpp"
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
+#include "http_api/goodput.hpp"
 #include "http_api/history.hpp"
 #include "http_api/limits.hpp"
 #include "http_api/monitoring.hpp"
+#include "http_api/node_health.hpp"
 #include "http_api/page_files.hpp"
 #include "http_api/past_job.hpp"
 #include "http_api/priorities.hpp"
@@ -167,6 +169,8 @@ class Api::Routes {
         {"/api/nodes/{node}/attempts", readers, Kind::list, node_attempts},
         {"/api/nodes/{node}/drain", users, Kind::order, nullptr, change_node},
         {"/api/nodes/{node}/resume", users, Kind::order, nullptr, change_node},
+        {"/api/node-health", readers, Kind::list, node_health},
+        {"/api/goodput", readers, Kind::accounting, goodput},
         {"/api/reservations", readers, Kind::query, nullptr, reservation_list},
         {"/api/qos", readers, Kind::list, qos},
         {"/api/licenses", readers, Kind::list, licenses},
@@ -300,7 +304,19 @@ class Api::Routes {
   }
   static http::Response node_attempts(Routes& self, const Asked& asked) {
     if (!asked.viewer.sees(conf::kPrivateNodes)) return nodes(self, asked);
-    return asked.answer(attempts_on_node(*asked.state, asked.viewer, asked.subject));
+    Result<Report> report = attempts_on_node(*asked.state, asked.viewer, asked.subject);
+    if (report)
+      add_node_health(*report, *asked.state, self.controller_.recovery_policy, *asked.state->node(asked.subject),
+                      io::now());
+    return asked.answer(report);
+  }
+  static http::Response node_health(Routes& self, const Asked& asked) {
+    if (!asked.viewer.sees(conf::kPrivateNodes)) return nodes(self, asked);
+    return asked.answer(node_health_list(*asked.state, self.controller_.recovery_policy, io::now()));
+  }
+  static http::Response goodput(Routes& self, const Asked& asked) {
+    UserNames names(self.controller_.users);
+    return asked.answer(goodput_report(asked, names, io::now()));
   }
   static http::Response accounts(Routes&, const Asked& asked) {
     return asked.answer(account_list(*asked.state, asked.viewer));
@@ -361,8 +377,11 @@ class Api::Routes {
   static http::Response explain_queued(Routes& self, const Asked& asked) {
     const auto job = find_job(*asked.state, asked.viewer, asked.subject);
     if (!job) return refusal(job.error());
-    return asked.answer(explanation(self.planner_, *asked.state, *asked.config, self.controller_.backfill_policy,
-                                    asked.viewer, **job, io::now()));
+    Report report = explanation(self.planner_, *asked.state, *asked.config, self.controller_.backfill_policy,
+                                asked.viewer, **job, io::now());
+    if (asked.viewer.manages(**job))
+      add_failed_nodes(report, *asked.state, self.controller_.recovery_policy.bad_nodes.mode, **job, io::now());
+    return asked.answer(report);
   }
 
   ctld::Controller& controller_;

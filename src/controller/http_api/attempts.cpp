@@ -2,12 +2,12 @@
 #include "http_api/attempts.hpp"
 
 #include <algorithm>
-#include <ctime>
 #include <span>
 
 #include "conf/values.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/usage_review.hpp"
+#include "recovery/idle_gpus.hpp"
 #include "recovery/retry.hpp"
 #include "state/retries.hpp"
 
@@ -29,7 +29,7 @@ std::string how_it_ended(const Attempt& attempt) {
     case Outcome::success:
       return "Succeeded.";
     case Outcome::error:
-      if (signal == kCannotOpenStreams) return "Could not open its output or input file.";
+      if (signal == model::kCannotOpenStreams) return "Could not open its output or input file.";
       return signal != 0 ? fmt::format("Ended with signal {}.", signal)
                          : fmt::format("Exited with code {}.", attempt.exit_code >> 8 & 0xff);
     case Outcome::memory:
@@ -46,6 +46,8 @@ std::string how_it_ended(const Attempt& attempt) {
       return fmt::format("Node {} failed.", attempt.failed_node);
     case Outcome::cancelled:
       return "Was cancelled.";
+    case Outcome::idle_gpus:
+      return "Was ended for its idle GPUs.";
     default:
       return "Was requeued.";
   }
@@ -72,15 +74,8 @@ Json attempt_json(const Attempt& attempt) {
       .set("text", attempt_text(attempt));
 }
 
-std::string start_text(TimeS time) {
-  const auto seconds = static_cast<std::time_t>(time.v);
-  std::tm local{};
-  char text[32] = "";
-  return localtime_r(&seconds, &local) && std::strftime(text, sizeof text, "%F %T", &local) != 0 ? text : "unknown";
-}
-
 std::string attempt_line(const Attempt& attempt, std::string_view name) {
-  return printable(fmt::format("  {:>3}  {}  {:>10}  {}  {}", name, start_text(attempt.start),
+  return printable(fmt::format("  {:>3}  {}  {:>10}  {}  {}", name, local_time_text(attempt.start),
                                span_text(attempt.end - attempt.start), attempt.nodes, attempt_text(attempt))) +
          "\n";
 }
@@ -138,7 +133,7 @@ void add_retry_status(Report& report, const model::Job& job) {
   if (recovery.stalled_at && (job.state.running() || job.state.suspended())) {
     text += " The job has stalled. " + recovery.evidence;
     if (state::is_ending_for_stall(job))
-      text += fmt::format(" It got its signal, and ends at {}.", start_text(state::stall_deadline(job)));
+      text += fmt::format(" It got its signal, and ends at {}.", local_time_text(state::stall_deadline(job)));
   }
   report.json.set("retry", Json::object()
                                .set("options", options)
@@ -148,6 +143,18 @@ void add_retry_status(Report& report, const model::Job& job) {
                                .set("stalled_at", recovery.stalled_at)
                                .set("text", text));
   report.text += fmt::format("\nRetries\n  {}\n  {}\n", printable(options), printable(text));
+}
+
+void add_idle_gpu_status(Report& report, const model::Job& job, TimeS now) {
+  if (!job.recovery || !job.recovery->idle_gpus.since || !job.state.running()) return;
+  const model::IdleGpus& record = job.recovery->idle_gpus;
+  const std::string text =
+      fmt::format("Since {}. {}", local_time_text(record.since), recovery::idle_gpu_warning(record, now));
+  report.json.set("idle_gpus", Json::object()
+                                   .set("since", record.since)
+                                   .set("end_time", record.only_reports ? TimeS{} : record.end_at)
+                                   .set("text", text));
+  report.text += fmt::format("\nIdle GPUs\n  {}\n", text);
 }
 
 bool may_see(const Viewer& viewer, const Attempt& attempt) {
@@ -178,7 +185,8 @@ Result<AttemptList> attempts_of_purged_job(const State& state, const Viewer& vie
 
 }  // namespace
 
-void add_attempts(Report& report, const State& state, const model::Job& job) {
+void add_attempts(Report& report, const State& state, const model::Job& job, TimeS now) {
+  add_idle_gpu_status(report, job, now);
   const AttemptList attempts = attempts_of(state, job);
   const auto is_notable = [&](const Attempt* each) {
     return each->restart_count != 0 || !has_finished_run(job) || !each->decision.empty() || !each->evidence.empty();
@@ -187,11 +195,11 @@ void add_attempts(Report& report, const State& state, const model::Job& job) {
   add_retry_status(report, job);
 }
 
-std::optional<std::string> stall_evidence(const State& state, const model::Job& job) {
-  if (job.state.base != model::JobBase::failed) return std::nullopt;
-  if (job.outcome == Outcome::stall && job.recovery) return job.recovery->evidence;
+std::optional<std::string> evidence_of_end(const State& state, const model::Job& job, Outcome outcome) {
+  if (!job.state.ended()) return std::nullopt;
+  if (job.outcome == outcome && job.recovery) return job.recovery->evidence;
   const AttemptList attempts = has_finished_run(job) ? attempts_of(state, job) : AttemptList();
-  if (attempts.empty() || attempts.back()->outcome != Outcome::stall) return std::nullopt;
+  if (attempts.empty() || attempts.back()->outcome != outcome) return std::nullopt;
   return attempts.back()->evidence;
 }
 

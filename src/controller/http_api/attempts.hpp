@@ -4,12 +4,12 @@
 
 namespace flurm::api {
 
-/// Adds `attempts` and `retry` to the explanation of a job. The text has them only if there is more to say than that
-/// the job ran once.
-void add_attempts(Report& report, const State& state, const model::Job& job);
+/// Adds `attempts`, `retry` and `idle_gpus` to the explanation of a job. The text has them only if there is more to say
+/// than that the job ran once.
+void add_attempts(Report& report, const State& state, const model::Job& job, TimeS now);
 
-/// If a stall has ended the job, which may be one of accounting.
-std::optional<std::string> stall_evidence(const State& state, const model::Job& job);
+/// If the job, which may be one of accounting, has ended with this outcome.
+std::optional<std::string> evidence_of_end(const State& state, const model::Job& job, model::Outcome outcome);
 
 /// Also of a job that has been purged. Errors: einval, invalid_job_id.
 Result<Report> attempts_of_job(const State& state, const Viewer& viewer, std::string_view label);

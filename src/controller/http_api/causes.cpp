@@ -43,7 +43,7 @@ std::vector<const model::Job*> jobs_named_by(const State& state, const model::Jo
 Failure exit_failure(const model::Job& job) {
   const model::JobRequest& request = *job.request;
   const std::uint32_t signal = job.exit_code & 0x7f, code = job.exit_code >> 8 & 0xff;
-  if (signal == kCannotOpenStreams) {
+  if (signal == model::kCannotOpenStreams) {
     std::string names;
     for (const std::string& path : std::set{request.std_out.str(), request.std_err.str(), request.std_in.str()})
       if (!path.empty() && path != "/dev/null") names += path + ", ";

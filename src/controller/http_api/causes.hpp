@@ -5,9 +5,6 @@
 
 namespace flurm::api {
 
-/// In place of a signal in a wait status: the low bits of ESLURMD_IO_ERROR.
-inline constexpr std::uint32_t kCannotOpenStreams = 53;
-
 /// The index of the obstacle that is likely to last longest, in the partition that is least obstructed.
 std::size_t deciding_obstacle(const std::vector<sched::Obstacle>& obstacles);
 

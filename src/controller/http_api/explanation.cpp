@@ -57,7 +57,7 @@ class Explainer {
         .set("remedies", remedies)
         .set("priority", priorities_->of(job_).json());
     siblings();
-    add_attempts(out_, state_, job_);
+    add_attempts(out_, state_, job_, now_);
     return std::move(out_);
   }
 
@@ -83,16 +83,14 @@ class Explainer {
     else
       begin(fmt::format("has been running for {} on {} {}.", ran, nodes,
                         limit ? "and reaches its time limit at " + moment(job_.end_time) : "without a time limit"));
-    const std::optional<std::string> stall = stall_evidence(state_, job_);
-    if (const std::optional<Failure> failure =
-            stall ? Failure{"stall", "The job stalled. " + *stall} : failure_of(job_, details.canceller)) {
+    if (const std::optional<Failure> failure = cause_of_end(details)) {
       out_.json.set("failure", Json::object().set("kind", failure->kind).set("text", failure->text));
       out_.text += "\nCause\n";
       say("  " + failure->text);
     }
     if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit);
     if (details.usage) review_live_usage(out_, job_, *details.usage);
-    add_attempts(out_, state_, job_);
+    add_attempts(out_, state_, job_, now_);
     return std::move(out_);
   }
 
@@ -110,6 +108,14 @@ class Explainer {
   }
 
  private:
+  std::optional<Failure> cause_of_end(const RunDetails& details) const {
+    if (const auto evidence = evidence_of_end(state_, job_, model::Outcome::stall))
+      return Failure{"stall", "The job stalled. " + *evidence};
+    if (const auto evidence = evidence_of_end(state_, job_, model::Outcome::idle_gpus))
+      return Failure{"idle_gpus", "The site cancels jobs that leave their GPUs idle. " + *evidence};
+    return failure_of(job_, details.canceller);
+  }
+
   void siblings() {
     if (!job_.fed || job_.fed->local_only) return;
     const fed::Federation& federation = state_.federation;

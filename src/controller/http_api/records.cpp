@@ -95,10 +95,11 @@ std::optional<std::uint32_t> whole_number(std::string_view text) {
   return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
 }
 
-std::int64_t gpus_of(const model::NodeShare& share) {
-  std::uint64_t count = 0;
-  for (const model::GresShare& each : share.gres) count += each.name == "gpu" ? each.used_up() : 0;
-  return static_cast<std::int64_t>(count);
+std::string local_time_text(TimeS time) {
+  const auto seconds = static_cast<std::time_t>(time.v);
+  std::tm local{};
+  char text[32] = "";
+  return localtime_r(&seconds, &local) && std::strftime(text, sizeof text, "%F %T", &local) != 0 ? text : "unknown";
 }
 
 std::uint64_t most_node_memory_mib(const model::Allocation& allocation) {

@@ -16,7 +16,9 @@ struct Load {
 };
 
 std::optional<std::uint32_t> whole_number(std::string_view text);
-std::int64_t gpus_of(const model::NodeShare& share);
+inline std::int64_t gpus_of(const model::NodeShare& share) {
+  return static_cast<std::int64_t>(model::gpu_count(share));
+}
 std::uint64_t most_node_memory_mib(const model::Allocation& allocation);
 /// "CODE:SIGNAL", as in sacct.
 std::string exit_code_text(std::uint32_t wait_status);
@@ -59,6 +61,13 @@ Report node_list(const State& state);
 Result<Report> node_details(const State& state, const Viewer& viewer, std::string_view name);
 /// What accounts have used, as fair share counts it.
 Report account_list(const State& state, const Viewer& viewer);
+
+/// "2026-01-31 10:00:00"
+std::string local_time_text(TimeS time);
+/// "1 node", "2 nodes"
+inline std::string count_text(std::uint64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
 
 /// For a terminal: without control characters.
 std::string printable(std::string_view text);

@@ -12,6 +12,7 @@
 #include "base/daily_window.hpp"
 #include "base/log.hpp"
 #include "conf/config.hpp"
+#include "conf/recovery_policy.hpp"
 #include "conf/retry_options.hpp"
 #include "io/loop.hpp"
 #include "leader/statistics.hpp"
@@ -36,6 +37,8 @@ struct ControllerContext {
   DailyWindow power_save_window{};
   model::BackfillPolicy backfill_policy{};
   conf::RetryRules retry_rules{};
+  conf::RecoveryPolicy recovery_policy{};
+  auth::User node_user{};   ///< SlurmdUser
   std::string own_fault{};  ///< what keeps this host from taking requests or reaching others; empty: nothing
   /// Asked before nodes are set DOWN. False: their silence may be this controller's fault.
   std::function<io::Task<bool>(std::vector<model::NodeId>)> confirm_silence{};

@@ -6,7 +6,10 @@
 #include "base/log.hpp"
 #include "io/host_address.hpp"
 #include "io/users_host.hpp"
+#include "wire/msg/job_control.hpp"
+#include "wire/msg/job_requests.hpp"
 #include "wire/msg/return_code.hpp"
+#include "wire/msg/srun.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -124,6 +127,26 @@ wire::Addr resolved(const rpc::Address& at) {
   std::string bytes(is_ipv6 ? sizeof(in6_addr) : sizeof(in_addr), '\0');
   inet_pton(is_ipv6 ? AF_INET6 : AF_INET, numeric->substr(0, numeric->find('%')).c_str(), bytes.data());
   return wire::make_addr(bytes, at.port);
+}
+
+bool Delivery::notify_owner(const state::ClusterState& state, const model::Job& job, const std::string& text) {
+  const model::JobRequest& r = *job.request;
+  if (r.other_port != 0 && !r.resp_host.empty()) {
+    wire::SrunUser message;
+    message.step_id.job_id = job.id;
+    message.msg = text;
+    const std::uint16_t version = client_version(r.client_version);
+    io::spawn(tell_client({.host = r.resp_host, .port = r.other_port}, wire::MsgType::SRUN_USER_MSG,
+                          codec::pack(message, version), version, r.user_id));
+    return true;
+  }
+  const model::Node* node = r.batch && job.state.running() ? state.node(job.batch_host) : nullptr;
+  if (!node) return false;
+  wire::JobNotify message;
+  message.step_id.job_id = job.id;
+  message.message = text;
+  tell_node(*node, wire::MsgType::REQUEST_JOB_NOTIFY, message);
+  return true;
 }
 
 }  // namespace flurm::ctld

@@ -61,6 +61,9 @@ class Delivery {
   io::Task<> tell_client(rpc::Address client, wire::MsgType type, std::string body, std::uint16_t version,
                          std::uint32_t uid);
 
+  /// As `scontrol notify`: to the job's srun or salloc, or into the output of its script. False: it has neither.
+  bool notify_owner(const state::ClusterState& state, const model::Job& job, const std::string& text);
+
   rpc::CallOptions node_options() const;
   UnansweredOrders& unanswered() { return unanswered_; }
 

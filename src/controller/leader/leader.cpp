@@ -12,7 +12,9 @@
 #include "leader/client_watch.hpp"
 #include "leader/effects.hpp"
 #include "leader/federation_manager.hpp"
+#include "leader/idle_gpu_watch.hpp"
 #include "leader/leader_timer.hpp"
+#include "leader/node_health_watch.hpp"
 #include "leader/node_monitor.hpp"
 #include "leader/power_saver.hpp"
 #include "leader/restore_reconciler.hpp"
@@ -32,6 +34,8 @@ struct Leader::Parts {
         timer(context, scheduler, reservations),
         client_watch(context, client, delivery, scheduler),
         stall_watch(context, delivery),
+        idle_gpu_watch(context, delivery),
+        node_health_watch(context, scheduler),
         effects(context, delivery, scheduler),
         monitor(context, delivery, scheduler),
         power(context, scheduler),
@@ -58,6 +62,8 @@ struct Leader::Parts {
   LeaderTimer timer;
   ClientWatch client_watch;
   StallWatch stall_watch;
+  IdleGpuWatch idle_gpu_watch;
+  NodeHealthWatch node_health_watch;
   Effects effects;
   NodeMonitor monitor;
   PowerSaver power;
@@ -79,6 +85,8 @@ void Leader::start() {
   parts_->timer.start();
   parts_->client_watch.start();
   parts_->stall_watch.start();
+  parts_->idle_gpu_watch.start();
+  parts_->node_health_watch.start();
   parts_->scheduler.start();
   parts_->reporter.start();
   parts_->accounting.start(parts_->context.replica.snapshot()->migration.beside_slurm());
@@ -100,6 +108,8 @@ void Leader::stop() {
   parts_->timer.stop();
   parts_->client_watch.stop();
   parts_->stall_watch.stop();
+  parts_->idle_gpu_watch.stop();
+  parts_->node_health_watch.stop();
   parts_->scheduler.stop();
   parts_->effects.stop();
 }

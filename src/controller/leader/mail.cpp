@@ -12,6 +12,7 @@
 #include "conf/values.hpp"
 #include "exec/spawn.hpp"
 #include "io/reap.hpp"
+#include "recovery/idle_gpus.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -40,6 +41,8 @@ std::string_view verb(std::uint16_t event) {
       return "Reached 50% of time limit";
     case model::mail_bit::invalid_dependency:
       return "Invalid dependency";
+    case model::mail_bit::idle_gpus:
+      return "Idle GPUs";
     default:
       return "Changed";
   }
@@ -105,7 +108,7 @@ bool knows_end_of_options(const std::string& program) {
 
 std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) {
   namespace bit = model::mail_bit;
-  if (job.array && !(job.request->mail_type & bit::array_tasks)) {
+  if (job.array && !(job.request->mail_type & bit::array_tasks) && event != bit::idle_gpus) {
     const bool ended = event == bit::end || event == bit::fail;
     return fmt::format("Slurm Array Summary Job_id={}_* ({}) Name={} {}{}", job.array->array_job.v, job.id.v,
                        job.request->name, verb(event), ended ? ending_of_tasks(job) : "");
@@ -119,6 +122,7 @@ std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) 
   if (event == bit::begin) out += ", Queued time " + duration_text(job.start_time - job.submit_time);
   if (event & kTellsRunTime) out += ", Run time " + duration_text(job.run_time(now));
   if (event == bit::end || event == bit::fail) out += ending(job);
+  if (event == bit::idle_gpus && job.recovery) out += ": " + recovery::idle_gpu_warning(job.recovery->idle_gpus, now);
   return out;
 }
 

@@ -31,7 +31,7 @@ std::set<model::NodeId> nodes_and_sets(const state::ClusterState& state, std::sp
     const auto set = std::ranges::find(sets, name, &conf::NodeSetDef::name);
     if (set == sets.end() && name != "ALL") continue;
     const bool all = set == sets.end() || same_word(set->nodes, "ALL");
-    const HostSet listed = all ? HostSet() : HostSet::parse(set->nodes).value_or(HostSet());
+    const HostSet listed = all ? HostSet() : HostSet::of(set->nodes);
     for (const auto& [each, id] : *state.node_ids)
       if (all || listed.contains(each) ||
           std::ranges::count(split_names(state.node(id)->config.features), set->feature))

@@ -101,6 +101,22 @@ Result<void> retry_rule(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+Result<void> bad_nodes(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.recovery_policy.bad_nodes, parse_bad_nodes(value));
+  out.backfill.avoids_failed_nodes = out.recovery_policy.bad_nodes.mode == PolicyMode::act;
+  return {};
+}
+
+Result<void> node_check(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.recovery_policy.node_check, parse_node_check(value));
+  return {};
+}
+
+Result<void> idle_gpus(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.recovery_policy.idle_gpus.emplace_back(), parse_idle_gpus(value));
+  return {};
+}
+
 Result<std::string> one_word_of(std::string_view allowed, std::string_view value) {
   for (const std::string_view word : split_list(allowed, ", "))
     if (same_word(word, value)) return std::string(word);
@@ -205,6 +221,9 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}},
       {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}},
       {{.name = "RetryMax", .custom = retry_rule<parse_retry_maximum, &RetryRules::maxima>}, {}},
+      {{.name = "BadNodes", .custom = bad_nodes}, {}},
+      {{.name = "NodeCheck", .custom = node_check}, {}},
+      {{.name = "IdleGpus", .custom = idle_gpus}, {}},
       {{.name = "JobSubmitLuaVersion", .custom = lua_version}, {}},
       {{.name = "JobSubmitGresForm", .custom = gres_form}, {}},
       {{.name = "PowerSaveBeginTime", .custom = power_save_time<&DailyWindow::begin>}, {}},

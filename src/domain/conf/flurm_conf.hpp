@@ -13,6 +13,7 @@
 #include "conf/diagnostic.hpp"
 #include "conf/lines.hpp"
 #include "conf/lua_options.hpp"
+#include "conf/recovery_policy.hpp"
 #include "conf/retry_options.hpp"
 #include "conf/web_options.hpp"
 #include "model/backfill.hpp"
@@ -50,6 +51,7 @@ struct FlurmConf {
   DailyWindow power_save_window;  ///< when idle nodes are powered down, in local time
   model::BackfillPolicy backfill;
   RetryRules retry_rules;
+  RecoveryPolicy recovery_policy;
   LuaOptions lua;
 
   std::uint32_t audit_retention_s = 365 * 24 * 3600, audit_max_size_mib = 32;

@@ -8,8 +8,9 @@
 namespace flurm::model {
 
 std::string_view outcome_name(Outcome outcome) {
-  constexpr auto kNames = std::to_array<std::string_view>(
-      {"none", "success", "error", "oom", "timeout", "stall", "preempted", "launch", "node", "cancelled", "requeued"});
+  constexpr auto kNames =
+      std::to_array<std::string_view>({"none", "success", "error", "oom", "timeout", "stall", "preempted", "launch",
+                                       "node", "cancelled", "requeued", "idle_gpus"});
   const auto index = static_cast<std::size_t>(outcome);
   return kNames[index < kNames.size() ? index : 0];
 }
@@ -33,6 +34,18 @@ void fields(codec::Archive& ar, Attempt& a) {
   ar("decision", a.decision);
 }
 
+void fields(codec::Archive& ar, IdleGpus& idle) {
+  ar("since", idle.since);
+  ar("end_at", idle.end_at);
+  ar("count", idle.count);
+  ar("only_reports", idle.only_reports);
+  ar("requeues", idle.requeues);
+  ar("has_ended_job", idle.has_ended_job);
+  ar("evidence", idle.evidence);
+  ar("earlier_gpu_s", idle.earlier_gpu_s);
+  ar("counted_until", idle.counted_until);
+}
+
 void fields(codec::Archive& ar, Recovery& r) {
   ar("retries", r.retries);
   ar("avoided_nodes", r.avoided_nodes);
@@ -41,6 +54,7 @@ void fields(codec::Archive& ar, Recovery& r) {
   ar("is_undecided", r.is_undecided);
   ar("base", r.base);
   ar("reason", r.reason);
+  ar("idle_gpus", r.idle_gpus, codec::since(kJudgesNodes));
 }
 
 }  // namespace flurm::model

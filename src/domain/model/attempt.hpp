@@ -15,6 +15,11 @@ namespace flurm::model {
 
 /// The first state format with attempts, retries and stall timeouts.
 inline constexpr std::uint16_t kRecoversJobs = 20;
+/// The first state format with quarantines, node checks, idle GPUs and goodput.
+inline constexpr std::uint16_t kJudgesNodes = 21;
+
+/// In place of a signal in a wait status: the low bits of ESLURMD_IO_ERROR.
+inline constexpr std::uint32_t kCannotOpenStreams = 53;
 
 /// The numbers are stored, so only append.
 enum class Outcome : std::uint8_t {
@@ -29,6 +34,7 @@ enum class Outcome : std::uint8_t {
   node,
   cancelled,
   requeued,  ///< for another reason, such as scontrol requeue
+  idle_gpus,
 };
 
 /// The word of the API.
@@ -50,11 +56,27 @@ struct Attempt {
   std::string nodes, failed_node;
   Outcome outcome = Outcome::none;
   std::uint32_t exit_code = 0;  ///< a wait status
-  std::string evidence;         ///< of a stall
+  std::string evidence;         ///< of a stall, or of idle GPUs
   std::string decision;         ///< on a retry; empty if the job had no retries for this outcome
 };
 
-/// Only jobs that have stalled or were considered for a retry have this.
+/// What an IdleGpus line has found in a run.
+struct IdleGpus {
+  TimeS since;   ///< 0: they are not known to be idle now
+  TimeS end_at;  ///< of the run, if they stay idle; 0: never
+  std::uint32_t count = 0;
+  bool only_reports = false, requeues = false, has_ended_job = false;
+  std::string evidence;
+  std::uint64_t earlier_gpu_s = 0;  ///< of the periods that are over, the last of them at `counted_until`
+  TimeS counted_until;
+  bool operator==(const IdleGpus&) const = default;
+
+  std::uint64_t gpu_seconds(TimeS now) const {
+    return earlier_gpu_s + (since && now > since ? count * static_cast<std::uint64_t>(now - since) : 0);
+  }
+};
+
+/// Only jobs that have stalled, left GPUs idle or were considered for a retry have this.
 struct Recovery {
   std::uint16_t retries = 0;  ///< that it has used
   std::string avoided_nodes;  ///< the part of JobRequest::exc_nodes that retries have added
@@ -66,10 +88,12 @@ struct Recovery {
   bool is_undecided = false;
   JobBase base = JobBase::failed;
   JobReason reason = JobReason::none;
+  IdleGpus idle_gpus;
   bool operator==(const Recovery&) const = default;
 };
 
 void fields(codec::Archive& ar, Attempt& attempt);
+void fields(codec::Archive& ar, IdleGpus& idle);
 void fields(codec::Archive& ar, Recovery& recovery);
 
 }  // namespace flurm::model

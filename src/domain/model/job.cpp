@@ -69,6 +69,12 @@ bool Job::misses_deadline(TimeS now) const {
   return request->deadline < std::max(now + minutes * 60, now + 1);
 }
 
+std::uint64_t gpu_count(const NodeShare& share) {
+  std::uint64_t count = 0;
+  for (const GresShare& each : share.gres) count += each.name == "gpu" ? each.used_up() : 0;
+  return count;
+}
+
 std::int64_t Job::run_time(TimeS now) const {
   if (!start_time || state.pending()) return 0;
   if (state.suspended()) return ran_before_suspend_s;
@@ -234,6 +240,8 @@ void progress_fields(codec::Archive& ar, Job& j) {
   ar("fed", codec::present_bool(j.fed), codec::since(15));
   ar("outcome", j.outcome, codec::since(kRecoversJobs));
   ar("recovery", codec::present_bool(j.recovery), codec::since(kRecoversJobs));
+  ar("gpu_percent", j.used.gpu_percent, codec::since(kJudgesNodes));
+  ar("gpu_memory_bytes", j.used.gpu_memory_bytes, codec::since(kJudgesNodes));
 }
 
 }  // namespace flurm::model

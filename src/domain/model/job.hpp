@@ -51,6 +51,7 @@ inline constexpr std::uint16_t begin = 1 << 0, end = 1 << 1, fail = 1 << 2, requ
                                array_tasks = 1 << 9;
 inline constexpr std::uint16_t time_100 = 1 << 4, time_90 = 1 << 5, time_80 = 1 << 6, time_50 = 1 << 7;
 inline constexpr std::uint16_t any_time = time_100 | time_90 | time_80 | time_50, invalid_dependency = 1 << 10;
+inline constexpr std::uint16_t idle_gpus = 1 << 15;  // FLURM's own; sent whatever the job's mail type
 }
 
 /// The parts that never change after submission and that only the launch needs.
@@ -123,6 +124,8 @@ struct NodeShare {
   bool operator==(const NodeShare&) const = default;
 };
 
+std::uint64_t gpu_count(const NodeShare& share);
+
 /// The IMEX channel of one segment of a job.
 struct SegmentChannel {
   std::uint32_t channel = 0;
@@ -167,6 +170,8 @@ void fields(codec::Archive& ar, PriorityReached& reached);
 struct JobUse {
   std::uint64_t script_cpu_us = 0, steps_cpu_us = 0;
   std::uint64_t node_memory_bytes = 0;  // of the step that had most, on one node
+  std::uint32_t gpu_percent = kNoVal32;  // of one GPU: the sum of the tasks' peaks, of the step that had most
+  std::uint64_t gpu_memory_bytes = 0;    // likewise
   bool operator==(const JobUse&) const = default;
 };
 

@@ -3,6 +3,7 @@
 #include "model/node.hpp"
 
 #include "codec/archive.hpp"
+#include "model/node_health.hpp"
 
 namespace flurm::model {
 
@@ -118,6 +119,10 @@ void fields(codec::Archive& ar, Node& n) {
   ar("topology", codec::present_bool(n.topology), codec::since(15));
   ar("reported_cpu_spec", n.reported_cpu_spec, codec::since(15));
   ar("reported_mem_spec", n.reported_mem_spec, codec::since(15));
+  std::optional<NodeHealth> health;
+  if (!ar.fills() && n.health) health = *n.health;
+  ar("health", codec::present_bool(health), codec::since(kJudgesNodes));
+  if (ar.fills()) n.health = health ? std::make_shared<const NodeHealth>(std::move(*health)) : nullptr;
 }
 
 }  // namespace flurm::model

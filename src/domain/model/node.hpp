@@ -51,6 +51,8 @@ struct NodePower {
   std::optional<std::string> place{};  // of a cloud node that was moved: where the topology files have it
 };
 
+struct NodeHealth;
+
 struct Node {
   NodeId id = 0;
   NodeConfig config;
@@ -90,6 +92,7 @@ struct Node {
   std::string features_wanted;             // of those: it is on its way to have them, for a job
   TimeS resume_after;                      // when it returns to service by itself
   std::optional<std::string> topology;     // set by scontrol, in place of the configured one
+  std::shared_ptr<const NodeHealth> health;  // model/node_health.hpp; null: nothing is known
 
   // use
   std::vector<JobId> jobs;                 // hold resources here, sorted; suspended ones too

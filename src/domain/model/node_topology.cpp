@@ -12,10 +12,8 @@ namespace {
 using TopologyPath = std::vector<std::string>;
 constexpr Errc kInvalidPlace = Errc::requested_topo_config_unavailable;
 
-HostSet host_set(std::string_view list) { return HostSet::parse(list).value_or(HostSet()); }
-
 void remove_from_topology(Topology& topology, const HostSet& nodes) {
-  for (Switch& each : topology.switches) each.nodes = (host_set(each.nodes) - nodes).str();
+  for (Switch& each : topology.switches) each.nodes = (HostSet::of(each.nodes) - nodes).str();
   for (TopologyUnit& each : topology.units) {
     auto members = expand_hosts(each.nodes).value_or(std::vector<std::string>());
     std::erase_if(members, [&](const std::string& name) { return nodes.contains(name); });
@@ -34,12 +32,12 @@ Result<void> add_to_tree(std::vector<Switch>& switches, const TopologyPath& path
     Switch& parent = *named(path[i - 1]);
     if (parent.switches.empty() && !parent.nodes.empty())
       return fail(kInvalidPlace, "switch {} has nodes, so it cannot have switches", parent.name);
-    parent.switches = (host_set(parent.switches) | host_set(path[i])).str();
+    parent.switches = (HostSet::of(parent.switches) | HostSet::of(path[i])).str();
     switches.insert(named(path[i - 1]), {.name = path[i]});  // children stay before their parents
   }
   Switch& leaf = *named(path.back());
   if (!leaf.switches.empty()) return fail(kInvalidPlace, "switch {} is not a leaf", leaf.name);
-  leaf.nodes = (host_set(leaf.nodes) | nodes).str();
+  leaf.nodes = (HostSet::of(leaf.nodes) | nodes).str();
   return {};
 }
 
@@ -47,12 +45,12 @@ void update_upper_switches(std::vector<Switch>& switches) {
   std::map<std::string, const Switch*> below;
   for (Switch& each : switches) {
     below[each.name] = &each;
-    const HostSet children = host_set(each.switches);
+    const HostSet children = HostSet::of(each.switches);
     std::vector<std::string> nodes;
     for (const std::string& name : children.names()) {
       if (!below.contains(name)) continue;
       each.level = std::max<std::uint16_t>(each.level, below[name]->level + 1);
-      std::ranges::copy(host_set(below[name]->nodes).names(), std::back_inserter(nodes));
+      std::ranges::copy(HostSet::of(below[name]->nodes).names(), std::back_inserter(nodes));
     }
     if (!children.empty()) each.nodes = HostSet(std::move(nodes)).str();
   }

@@ -26,6 +26,9 @@ struct TresUsage {
   bool operator==(const TresUsage&) const = default;
 };
 
+/// TresUsage::id of gres/gpumem and gres/gpuutil as nodes report them (translate/gpu_tres.hpp).
+inline constexpr std::uint32_t kGpuMemoryTres = 998, kGpuUtilizationTres = 999;
+
 struct StepUsage {
   std::uint64_t user_us = 0, system_us = 0;
   std::uint32_t cpu_khz = 0;

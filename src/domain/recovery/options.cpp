@@ -10,13 +10,7 @@ namespace {
 
 using Mode = conf::RetryRule::Mode;
 
-bool rule_covers(const conf::RetryRule& rule, Scope scope) {
-  const auto names = [](std::string_view list, const std::string& wanted) {
-    const auto is_listed = [&](std::string_view name) { return std::ranges::count(split_names(list), name) != 0; };
-    return wanted.empty() || std::ranges::any_of(split_names(wanted), is_listed);
-  };
-  return names(scope.partitions, rule.partition) && names(scope.qos, rule.qos);
-}
+bool rule_covers(const conf::RetryRule& rule, Scope scope) { return covers(rule.partition, rule.qos, scope); }
 
 /// Empty if the options are within the rule's maxima.
 std::string excess_over(const conf::RetryOptions& options, const conf::RetryRule& rule) {
@@ -51,6 +45,14 @@ bool discards_output(const model::JobRequest& request) {
 }
 
 }  // namespace
+
+bool covers(const std::string& partitions, const std::string& qos, Scope scope) {
+  const auto names = [](std::string_view list, const std::string& wanted) {
+    const auto is_listed = [&](std::string_view name) { return std::ranges::count(split_names(list), name) != 0; };
+    return wanted.empty() || std::ranges::any_of(split_names(wanted), is_listed);
+  };
+  return names(scope.partitions, partitions) && names(scope.qos, qos);
+}
 
 Result<conf::RetryOptions> options_of(const model::JobPayload& payload) {
   conf::RetryOptions options;

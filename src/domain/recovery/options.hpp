@@ -13,6 +13,9 @@ struct Scope {
   std::string_view partitions, qos;
 };
 
+/// Whether a rule for these comma lists covers the job. An empty list stands for all.
+bool covers(const std::string& partitions, const std::string& qos, Scope scope);
+
 /// Those of its script and its environment, which wins. Errors: einval.
 Result<conf::RetryOptions> options_of(const model::JobPayload& payload);
 

@@ -74,8 +74,7 @@ std::string suspect_node(const model::Job& job, Outcome outcome) {
 
 HostSet avoided_nodes(const model::Job& job) {
   if (!job.recovery || job.recovery->avoided_nodes.empty()) return {};
-  return HostSet::parse(job.recovery->avoided_nodes).value_or(HostSet()) &
-         HostSet::parse(job.request->exc_nodes.str()).value_or(HostSet());
+  return HostSet::of(job.recovery->avoided_nodes) & HostSet::of(job.request->exc_nodes.str());
 }
 
 Result<Growth> growth_of(const model::Job& job, Outcome outcome) {

@@ -124,6 +124,7 @@ class Pass {
   std::pair<TimeS, model::Licenses> earliest_licenses(const QueueEntry& entry, TimeS from,
                                                       std::int64_t duration_s) const;
   void plan_license_releases();
+  const Shape& without_failed_nodes(const QueueEntry& entry);  // pass_avoidance.cpp
   // pass_layers.cpp
   /// The job's shape on the nodes where its hierarchical resources are free. Null: it has to wait for them.
   const Shape* within_layers(const QueueEntry& entry);
@@ -236,6 +237,7 @@ class Pass {
     bool fits = false;
   };
   std::map<std::tuple<const Shape*, ReservationIndex, std::uint32_t>, LayeredShape> layered_;  // and by time limit
+  std::map<std::tuple<const Shape*, std::uint32_t, ReservationIndex>, const Shape*> avoiding_;  // and by user
   std::deque<Shape> layered_shapes_;  // the placer remembers shapes by their addresses
   std::map<const model::ResourceHierarchy*, std::vector<Bitmap>> layer_nodes_;
   std::map<std::pair<const Shape*, std::uint32_t>, Outcome> failed_;  // with the key of what reservations leave

@@ -10,16 +10,6 @@ namespace {
 
 using HierarchyMode = model::ResourceHierarchy::Mode;
 
-Shape shape_within(Shape shape, const Bitmap& nodes) {
-  shape.nodes &= nodes;
-  for (Bitmap& alternative : shape.alternatives) alternative &= nodes;
-  for (Shape::Boot& boot : shape.boots) boot.nodes &= nodes;
-  if (shape.ready.size() != 0) shape.ready &= nodes;
-  for (auto* variant : {&shape.unbooted, &shape.anywhere, &shape.preferred})
-    if (*variant) *variant = std::make_shared<const Shape>(shape_within(**variant, nodes));
-  return shape;
-}
-
 /// A layer of a per-node resource that has enough for only so many of a job's nodes.
 struct TightLayer {
   const Bitmap* nodes;
@@ -121,7 +111,7 @@ Bitmap Pass::nodes_with_resources(const QueueEntry& entry) {
 }
 
 const Shape* Pass::within_layers(const QueueEntry& entry) {
-  if (entry.shape->hierarchical.empty()) return entry.shape;
+  if (entry.shape->hierarchical.empty()) return &without_failed_nodes(entry);
   const std::uint32_t minutes = reservations_.empty() ? 0 : job_of(entry).time_limit;
   LayeredShape& known = layered_[{entry.shape, entry.reservation, minutes}];
   if (std::exchange(known.starts, started_.size()) == started_.size()) return known.fits ? known.shape : nullptr;

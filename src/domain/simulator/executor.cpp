@@ -5,12 +5,32 @@
 
 #include "acct/limit_reason.hpp"
 #include "model/tres.hpp"
+#include "recovery/retry.hpp"
 #include "simulator/scenario.hpp"
+#include "state/node_health.hpp"
 
 namespace flurm::simulator {
+namespace {
 
-Executor::Executor(state::ClusterState& state, std::span<const workload::Job> jobs)
-    : state_(state), jobs_(jobs), last_progress_(state.now) {
+constexpr std::uint32_t kExitedWithOne = 1 << 8;
+
+/// A retry avoids the node that failed it, if its partition has another such node.
+state::RetryChecked checked_retry(const state::ClusterState& state, std::uint64_t effect, const model::Job& job) {
+  const model::Node* failed = state.node(recovery::suspect_node(job, recovery::final_outcome(job)));
+  const model::Partition* partition = state.partition(job.partition);
+  const auto is_alike = [&](model::NodeId id) {
+    const model::NodeConfig &other = state.node(id)->config, &own = failed->config;
+    return id != failed->id && state.node(id)->usable() && other.cpus >= own.cpus &&
+           other.real_memory >= own.real_memory && other.gres == own.gres && other.features == own.features;
+  };
+  const bool avoids = failed && partition && job.reservation.empty() && std::ranges::any_of(partition->nodes, is_alike);
+  return {.effect = effect, .avoided_nodes = avoids ? failed->config.name : ""};
+}
+
+}  // namespace
+
+Executor::Executor(state::ClusterState& state, std::span<const workload::Job> jobs, const Faults* faults)
+    : state_(state), jobs_(jobs), faults_(faults), last_progress_(state.now) {
   outcome_.jobs.resize(jobs.size());
   state.nodes.for_each([&](std::uint64_t, const auto& node) {
     if (!node->usable() && node->jobs.empty()) return true;
@@ -56,7 +76,7 @@ bool Executor::follow() {
 
 void Executor::job_changed(const model::Job& job) {
   const auto found = tracked_.find(key_of(job));
-  if (found == tracked_.end()) return;
+  if (found == tracked_.end()) return follow_check(job);
   Tracked& tracked = found->second;
   JobOutcome& outcome = outcome_.jobs[tracked.index];
   const bool has_nodes = job.state.running() || job.state.suspended();
@@ -65,6 +85,7 @@ void Executor::job_changed(const model::Job& job) {
     outcome.wait_s += std::max<std::int64_t>(job.start_time - std::exchange(tracked.pending_since, {}), 0);
     outcome.partition = job.partition;
     outcome.nodes = job.allocation->nodes;
+    if (faults_) tracked.failure = faults_->failure_of(job, tracked.index, jobs_[tracked.index]);
   }
   if (job.state.running() && !tracked.running_since) tracked.running_since = state_.now;
   if (!job.state.running() && tracked.running_since) {
@@ -78,12 +99,32 @@ void Executor::job_changed(const model::Job& job) {
   if (job.state.ended()) tracked_.erase(found);
 }
 
+/// A check takes half of its time limit.
+void Executor::follow_check(const model::Job& job) {
+  if (const auto known = check_timers_.extract(job.id)) timers_.erase({known.mapped(), job.id});
+  if (!job.state.running() || !state::checked_node(state_, job)) return;
+  check_timers_[job.id] = std::max(state_.now, job.end_time - std::int64_t{job.time_limit} * 30);
+  timers_.emplace(check_timers_[job.id], job.id);
+}
+
+void Executor::end_run(const model::Job& job, const Tracked& tracked) {
+  const auto wider = std::ranges::upper_bound(kWidthClasses, job.allocation->shares.size());
+  RunCounts& counts = outcome_.runs.at(static_cast<std::size_t>(wider - kWidthClasses.begin() - 1));
+  ++counts.runs;
+  if (tracked.failure) {
+    ++counts.failed;
+    counts.failed_by_nodes += tracked.failure->is_of_node ? 1 : 0;
+    outcome_.failed_cpu_s += job.allocation->total_cpus() * static_cast<std::uint64_t>(job.run_time(state_.now));
+  }
+  std::ignore = execute(state_, state::EndBatch{.job = job.id, .wait_status = tracked.failure ? kExitedWithOne : 0});
+}
+
 /// Past its time limit, a job is tested every minute, which is the unit of OverTimeLimit.
 void Executor::set_timer(const model::Job& job, Tracked& tracked) {
   timers_.erase({std::exchange(tracked.timer, {}), job.id});
   if (!job.state.running()) return;
   const TimeS now = state_.now;
-  const TimeS done = now + std::max<std::int64_t>(jobs_[tracked.index].run_s - job.run_time(now), 0);
+  const TimeS done = now + std::max<std::int64_t>(run_s(tracked) - job.run_time(now), 0);
   tracked.timer = std::min(done, job.end_time > now ? job.end_time : now + 60);
   timers_.emplace(tracked.timer, job.id);
 }
@@ -110,6 +151,8 @@ void Executor::acknowledge_effects() {
     const bool is_epilog = effect->is<state::effect::ControllerEpilog>();
     if (is_epilog || effect->is<state::effect::ControllerProlog>())
       std::ignore = execute(state_, state::ControllerScriptEnded{effect->job, effect->restart_count, id, is_epilog});
+    else if (effect->is<state::effect::CheckRetry>())
+      std::ignore = execute(state_, checked_retry(state_, id, *state_.job(effect->job)));
     else
       done.effects.push_back(id);
     return true;
@@ -121,9 +164,12 @@ bool Executor::complete_due_jobs() {
   bool has_overdue = false;
   while (next_event() <= state_.now) {
     const model::Job& job = *state_.job(timers_.extract(timers_.begin()).value().second);
-    Tracked& tracked = tracked_.at(key_of(job));
-    if (job.run_time(state_.now) >= jobs_[tracked.index].run_s) {
-      std::ignore = execute(state_, state::EndBatch{.job = job.id});
+    if (check_timers_.erase(job.id) != 0) {
+      const bool fails = faults_ && faults_->fails_check(job);
+      std::ignore = execute(state_, state::EndBatch{.job = job.id, .wait_status = fails ? kExitedWithOne : 0});
+      follow();
+    } else if (Tracked& tracked = tracked_.at(key_of(job)); job.run_time(state_.now) >= run_s(tracked)) {
+      end_run(job, tracked);
       follow();
     } else {
       has_overdue = true;

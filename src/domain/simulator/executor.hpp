@@ -2,6 +2,7 @@
 #pragma once
 #include <set>
 
+#include "simulator/faults.hpp"
 #include "simulator/outcome.hpp"
 #include "simulator/submitter.hpp"
 
@@ -11,8 +12,8 @@ inline constexpr TimeS kNever{INT64_MAX};
 
 class Executor {
  public:
-  /// The arguments must outlive it.
-  Executor(state::ClusterState& state, std::span<const workload::Job> jobs);
+  /// The arguments must outlive it. `faults` may be null.
+  Executor(state::ClusterState& state, std::span<const workload::Job> jobs, const Faults* faults);
 
   /// The job with this index is now in the state, or was rejected.
   void track(std::size_t index, JobKey key);
@@ -33,16 +34,24 @@ class Executor {
   struct Tracked {
     std::size_t index = 0;
     TimeS pending_since, running_since, timer;  // 0: does not apply
+    std::optional<Faults::Failure> failure{};   // of its present run
   };
 
   void job_changed(const model::Job& job);
   void set_timer(const model::Job& job, Tracked& tracked);
   void record_end(const model::Job& job, Tracked& tracked);
   void acknowledge_effects();
+  void follow_check(const model::Job& job);
+  std::int64_t run_s(const Tracked& tracked) const {
+    return tracked.failure ? tracked.failure->after_s : jobs_[tracked.index].run_s;
+  }
+  void end_run(const model::Job& job, const Tracked& tracked);
 
   state::ClusterState& state_;
   std::span<const workload::Job> jobs_;
+  const Faults* faults_;
   PersistentMap<model::Job> seen_;
+  std::map<JobId, TimeS> check_timers_;
   std::map<JobKey, Tracked> tracked_;
   std::set<std::pair<TimeS, JobId>> timers_;
   Outcome outcome_;

@@ -65,11 +65,20 @@ std::string effect_of_disturbances(Recording& recorded) {
   return recorded.repeat_on(disturbed);
 }
 
-/// Without the statistics, which have a fixed size for each partition and user, and the bounded record of attempts.
+/// Without the statistics, which have a fixed size for each partition and user, and the bounded records of attempts,
+/// goodput and nodes' health.
 std::size_t stored_size(state::ClusterState state) {
   state.totals = {};
   state.run_history = {};
   state.attempts = {};
+  state.goodput = {};
+  state.user_failures = {};
+  PersistentMap(state.nodes).for_each([&](std::uint64_t id, const auto& node) {
+    auto copy = std::make_shared<model::Node>(*node);
+    copy->health.reset();
+    state.nodes.set(id, std::move(copy));
+    return true;
+  });
   return state::save(state).size();
 }
 

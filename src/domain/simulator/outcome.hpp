@@ -1,5 +1,6 @@
 // simulator/outcome.hpp — what happened to each job in a simulation.
 #pragma once
+#include <array>
 #include <map>
 #include <string>
 #include <vector>
@@ -29,7 +30,25 @@ struct Occupancy {
   std::uint64_t cpus = 0, gpus = 0;
 };
 
+/// Of the runs that have ended by themselves or by an injected failure.
+struct RunCounts {
+  std::uint64_t runs = 0, failed = 0, failed_by_nodes = 0;
+};
+/// The lower bounds, in nodes, of the classes of Outcome::runs.
+inline constexpr std::array<std::size_t, 4> kWidthClasses = {1, 2, 8, 64};
+
+/// "Right" means that the node was bad.
+struct NodeOutcome {
+  std::size_t bad = 0, found = 0;
+  std::size_t right_quarantines = 0, wrong_quarantines = 0, right_reports = 0, wrong_reports = 0;
+  std::size_t checks = 0;
+  std::int64_t longest_unchecked_s = 0;
+};
+
 struct Outcome {
+  std::array<RunCounts, kWidthClasses.size()> runs{};
+  std::uint64_t failed_cpu_s = 0;
+  NodeOutcome nodes;
   std::vector<JobOutcome> jobs;  ///< in the order of the input
   std::vector<Occupancy> occupancy;
   std::uint64_t cpus = 0, gpus = 0;  ///< of the available nodes

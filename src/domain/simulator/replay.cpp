@@ -5,6 +5,7 @@
 
 #include "model/priority.hpp"
 #include "simulator/executor.hpp"
+#include "simulator/node_keeper.hpp"
 #include "state/reservations.hpp"
 #include "state/turns.hpp"
 #include "state/usage.hpp"
@@ -26,16 +27,18 @@ class Replay {
         jobs_(jobs),
         observer_(observer),
         limits_(ctld::scheduler_limits(*scenario.config, scenario.policy)),
-        submitter_(state_, *scenario.config, planner_),
-        executor_(state_, jobs) {
-    limits_.report_starts = false;
-  }
+        faults_(scenario.faults),
+        submitter_(state_, *scenario.config, planner_, faults_ ? scenario.retry_rules : conf::RetryRules()),
+        executor_(state_, jobs, faults_ ? &*faults_ : nullptr),
+        keeper_(state_, scenario, faults_ ? &*faults_ : nullptr) {}
 
   Outcome run(std::span<const JobKey> present) && {
     for (const JobKey& key : present) executor_.track(submitted_++, key);
     executor_.follow();
     for (TimeS now = state_.now; !is_over(now); now = next_event()) step(now);
-    return std::move(executor_).take_outcome();
+    Outcome outcome = std::move(executor_).take_outcome();
+    outcome.nodes = std::move(keeper_).take_outcome();
+    return outcome;
   }
 
  private:
@@ -49,7 +52,10 @@ class Replay {
     tick(executor_.complete_due_jobs());
     advance_reservations();
     const auto submitted = submit_due_jobs();
-    while (!state_.pending.empty() && schedule()) {
+    schedule_all();
+    if (keeper_.is_active() && keeper_.act([&] { schedule(true); })) {
+      executor_.follow();
+      schedule_all();
     }
     watch_begin_times();
     for (const auto& [index, key] : submitted) {
@@ -98,8 +104,14 @@ class Replay {
     return accepted;
   }
 
+  void schedule_all() {
+    while (!state_.pending.empty() && schedule(false)) {
+    }
+  }
+
   /// Returns whether a job was started or preempted.
-  bool schedule() {
+  bool schedule(bool reports_starts) {
+    limits_.report_starts = reports_starts;
     sched::Plan plan = planner_.plan(ctld::scheduler_view(state_), limits_, state_.now);
     state::PreemptJobs preemption;
     for (const sched::Preempted& each : plan.preempted)
@@ -144,6 +156,7 @@ class Replay {
 
   TimeS next_event() const {
     TimeS next = std::min(executor_.next_event(), next_periodic_event());
+    next = std::min(next, keeper_.next_event().value_or(kNever));
     if (submitted_ < jobs_.size()) next = std::min(next, jobs_[submitted_].submit);
     if (!begin_times_.empty()) next = std::min(next, *begin_times_.begin());
     for (const auto& each : state_.reservations)
@@ -159,8 +172,10 @@ class Replay {
   const Observer& observer_;
   sched::Limits limits_;
   sched::Planner planner_;
+  std::optional<Faults> faults_;
   Submitter submitter_;
   Executor executor_;
+  NodeKeeper keeper_;
   std::size_t submitted_ = 0;
   TimeS last_tick_;
   PersistentMap<model::Job> watched_;

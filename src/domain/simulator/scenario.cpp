@@ -58,7 +58,7 @@ void note_external_settings(const state::ClusterState& state, const conf::Config
   if (!config.bb_type.empty()) notes.emplace_back("Burst buffers are not simulated.");
   if (config.max_node_cnt > state.nodes.size())
     notes.emplace_back("No dynamic nodes join. To include them, add NodeName lines.");
-  notes.emplace_back("Scheduling, prologs and epilogs take no time, and no node fails or is drained.");
+  notes.emplace_back("Scheduling, prologs and epilogs take no time, and nodes fail only with --faults.");
 }
 
 void note_submission_settings(const Scenario& scenario, const std::vector<workload::Job>& jobs,

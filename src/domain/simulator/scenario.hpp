@@ -6,6 +6,7 @@
 #include "conf/config.hpp"
 #include "conf/other_conf.hpp"
 #include "model/backfill.hpp"
+#include "simulator/faults.hpp"
 #include "state/cluster_state.hpp"
 #include "state/command.hpp"
 #include "workload/reservations.hpp"
@@ -18,6 +19,9 @@ struct Scenario {
   conf::GresConf gres;
   model::BackfillPolicy policy;
   TimeZone zone = kUtcZone;
+  conf::RecoveryPolicy recovery_policy{};
+  conf::RetryRules retry_rules{};  ///< only with faults
+  std::optional<Faults> faults{};
 };
 
 /// Applies a command at the state's time. Errors: its refusal.

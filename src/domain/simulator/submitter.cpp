@@ -5,6 +5,7 @@
 
 #include "admission/validate.hpp"
 #include "base/slurm_releases.hpp"
+#include "recovery/options.hpp"
 #include "simulator/scenario.hpp"
 #include "translate/mcs.hpp"
 
@@ -66,8 +67,9 @@ std::span<const workload::Job> first_submission(std::span<const workload::Job> j
   return {jobs.begin(), std::find_if_not(jobs.begin() + 1, jobs.end(), belongs)};
 }
 
-Submitter::Submitter(state::ClusterState& state, const conf::Config& config, sched::Planner& planner)
-    : state_(state), config_(config), planner_(planner) {
+Submitter::Submitter(state::ClusterState& state, const conf::Config& config, sched::Planner& planner,
+                     conf::RetryRules retry_rules)
+    : state_(state), config_(config), planner_(planner), retry_rules_(std::move(retry_rules)) {
   for (const conf::NodeDef& node : config.nodes) threads_per_core_ = std::max(threads_per_core_, node.threads_per_core);
 }
 
@@ -105,6 +107,9 @@ Result<std::vector<JobKey>> Submitter::submit(std::span<const workload::Job> job
     return keys;
   }
   FLURM_TRY(state::SubmitJob command, validate(jobs.front(), jobs.size()));
+  if (!retry_rules_.defaults.empty())
+    std::ignore = recovery::apply_options({}, retry_rules_, {command.partitions, command.request.qos.str()},
+                                          state_.settings.job_requeue, command.request);
   FLURM_TRY(const JobId id, execute(state_, std::move(command)));
   for (std::size_t task = 0; task < jobs.size(); ++task)
     keys.emplace_back(id, jobs.size() == 1 ? kNoVal32 : static_cast<std::uint32_t>(task));

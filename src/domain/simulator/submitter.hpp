@@ -3,6 +3,7 @@
 #include <span>
 
 #include "conf/config.hpp"
+#include "conf/retry_options.hpp"
 #include "sched/types/plan.hpp"
 #include "state/cluster_state.hpp"
 #include "state/command.hpp"
@@ -23,7 +24,8 @@ std::span<const workload::Job> first_submission(std::span<const workload::Job> j
 class Submitter {
  public:
   /// The arguments must outlive it.
-  Submitter(state::ClusterState& state, const conf::Config& config, sched::Planner& planner);
+  Submitter(state::ClusterState& state, const conf::Config& config, sched::Planner& planner,
+            conf::RetryRules retry_rules = {});
 
   /// Takes the result of first_submission(), and returns one key per job. Errors: what sbatch would get.
   Result<std::vector<JobKey>> submit(std::span<const workload::Job> jobs);
@@ -34,6 +36,7 @@ class Submitter {
   state::ClusterState& state_;
   const conf::Config& config_;
   sched::Planner& planner_;
+  conf::RetryRules retry_rules_;
   std::map<std::string, std::uint32_t> user_ids_{{"root", 0}};
   std::uint16_t threads_per_core_ = 1;
 };

@@ -82,6 +82,9 @@ void tidy(ClusterState& state, Session& session, const RequestId& id) {
 Reply apply(ClusterState& state, const Entry& entry) {
   ++state.sequence;
   state.now = std::max(state.now, entry.now);
+  if (state.format >= model::kJudgesNodes &&
+      (state.goodput.is_due(state.now) || is_any_of<Configure, AddNodes, RemoveNode, UpdateNodes>(entry.command)))
+    state.goodput.count_capacity(state.nodes, state.now);
   const RequestId& id = entry.id;
   if (!id.session) return apply_and_audit(state, entry.command);
 

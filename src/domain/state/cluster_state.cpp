@@ -246,6 +246,10 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("task_results", Table<TaskResults>{s.task_results, own_key}, codec::since(kKeepsTaskResults));
   ar("next_node_purge", s.next_node_purge, codec::since(kPurgesNodes));
   ar("attempts", s.attempts, codec::since(model::kRecoversJobs));
+  const auto failing = [](const model::UserFailures& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
+  ar("user_failures", Table<model::UserFailures>{s.user_failures, failing}, codec::since(model::kJudgesNodes));
+  ar("node_checks_since", s.node_checks_since, codec::since(model::kJudgesNodes));
+  ar("goodput", s.goodput, codec::since(model::kJudgesNodes));
 }
 
 std::string ClusterState::licenses() const {

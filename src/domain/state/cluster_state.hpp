@@ -19,6 +19,7 @@
 #include "model/format.hpp"
 #include "model/job.hpp"
 #include "model/node.hpp"
+#include "model/node_health.hpp"
 #include "model/partition.hpp"
 #include "model/reservation.hpp"
 #include "model/run_history.hpp"
@@ -30,6 +31,7 @@
 #include "state/audit/trail.hpp"
 #include "state/dependency_watch.hpp"
 #include "state/effect.hpp"
+#include "state/goodput.hpp"
 #include "state/migration.hpp"
 #include "state/report.hpp"
 #include "state/session.hpp"
@@ -111,6 +113,9 @@ struct ClusterState {
   audit::Trail audit_trail;
   PersistentMap<TaskResults> task_results;  // by their key
   Attempts attempts;
+  PersistentMap<model::UserFailures> user_failures;  // by user id
+  TimeS node_checks_since;                           // when NodeCheck was first used
+  Goodput goodput;
 
   // Of accounting: this cluster's part of the accounting daemon's books, and what has been used.
   std::shared_ptr<const acct::Books> books = std::make_shared<const acct::Books>();

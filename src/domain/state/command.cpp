@@ -334,6 +334,26 @@ void fields(codec::Archive& ar, JobStalled& c) {
   ar("evidence", c.evidence);
 }
 
+void fields(codec::Archive& ar, ActOnNodes& c) {
+  ar("actions", c.actions);
+  ar("quarantine_max", c.quarantine_max);
+  ar("program", c.check.program);
+  ar("directory", c.check.directory);
+  ar("user", c.check.user);
+  ar("uid", c.check.uid);
+  ar("gid", c.check.gid);
+  ar("minutes", c.check.minutes);
+  ar("quarantines", c.check.quarantines);
+}
+
+void fields(codec::Archive& ar, IdleGpusJudged& c) {
+  ar("job", c.job);
+  ar("restart_count", c.restart_count);
+  ar("suspend_time", c.suspend_time);
+  ar("record", c.record);
+  ar("ends_job", c.ends_job);
+}
+
 void fields(codec::Archive& ar, SetDrain& c) {
   ar("on", c.on);
   ar("reason", c.reason);

@@ -16,6 +16,7 @@
 #include "model/job.hpp"
 #include "model/job_attributes.hpp"
 #include "model/node.hpp"
+#include "model/node_health.hpp"
 #include "model/partition.hpp"
 #include "model/reservation.hpp"
 #include "model/step.hpp"
@@ -587,6 +588,30 @@ struct JobStalled {
   std::string evidence;
 };
 
+/// What BadNodes and NodeCheck decided on an older state: each action is checked again.
+struct ActOnNodes {
+  struct Check {
+    std::string program;    // empty: NodeCheck is off
+    std::string directory;  // of its output, with %h and %n as in SlurmdSpoolDir
+    std::string user;
+    std::uint32_t uid = 0, gid = 0, minutes = 0;
+    bool quarantines = false;  // a node that fails
+  };
+  std::vector<model::NodeAction> actions;
+  std::uint32_t quarantine_max = 0;
+  Check check;
+};
+
+/// A run's GPUs were found idle, or in use again. The reply's text is "cancel" or "requeue" if that ends the run.
+/// Errors: already_done, also if it was suspended meanwhile.
+struct IdleGpusJudged {
+  JobId job;
+  std::uint32_t restart_count = 0;
+  TimeS suspend_time;  // as in the job
+  model::IdleGpus record;
+  bool ends_job = false;
+};
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -597,7 +622,7 @@ using CommandKinds =
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
-                 RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled>;
+                 RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled, ActOnNodes, IdleGpusJudged>;
 
 namespace detail {
 

@@ -86,6 +86,8 @@ constexpr std::array kCommandTable = {
     declare<MemoryReduced>("MemoryReduced", kReducesMemory),
     declare<RetryChecked>("RetryChecked", model::kRecoversJobs),
     declare<JobStalled>("JobStalled", model::kRecoversJobs),
+    declare<ActOnNodes>("ActOnNodes", model::kJudgesNodes),
+    declare<IdleGpusJudged>("IdleGpusJudged", model::kJudgesNodes),
 };
 
 consteval bool declares_every_command() {

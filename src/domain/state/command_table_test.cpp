@@ -80,6 +80,8 @@ constexpr std::string_view kGoldenCommands = R"(
 67 MemoryReduced 19
 68 RetryChecked 20
 69 JobStalled 20
+70 ActOnNodes 21
+71 IdleGpusJudged 21
 )";
 
 struct ReleasedCommands {

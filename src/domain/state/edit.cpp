@@ -21,6 +21,7 @@
 #include "state/licenses.hpp"
 #include "state/lifetime_rules.hpp"
 #include "state/mail.hpp"
+#include "state/node_health.hpp"
 #include "state/power.hpp"
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
@@ -212,6 +213,8 @@ void edit_node(ClusterState& state, model::NodeId id, const std::function<void(N
   change(*copy);
   if (!out_of_service(*copy)) copy->resume_after = {};
   const auto before = state.nodes.get(id);
+  if (copy->health && before->has(model::node_flag::drain) && !copy->has(model::node_flag::drain))
+    note_undrain(state, *copy);
   note_node_change(state, *before, *copy);
   state.nodes.set(id, copy);
   state.nodes_changed = state.now;

@@ -13,7 +13,7 @@
 namespace flurm::state {
 namespace {
 
-constexpr std::uint16_t kNewest = 20;
+constexpr std::uint16_t kNewest = 21;
 
 // Some programs of the tests are built as if they were the next release, with a format more in which drains are new
 // (src/programs/programs.cmake).
@@ -103,6 +103,7 @@ std::span<const Feature> features() {
     features.push_back({audit::kFirstFormat, "audit trail"});
     features.push_back({kResetsTime, "reset-time"});
     features.push_back({model::kRecoversJobs, "retries"});
+    features.push_back({model::kJudgesNodes, "quarantines and goodput"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

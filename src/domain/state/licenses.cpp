@@ -54,13 +54,13 @@ void hold_for_missing_licenses(const ClusterState& state, model::Job& job) {
 void recount_layers(const ClusterState& state, model::Job& job) {
   if (!job.allocation || (state.settings.resources.empty() && job.layer_licenses().empty())) return;
   const model::Licenses held = model::licenses_of(job.layer_licenses());
-  const HostSet own = HostSet::parse(job.allocation->nodes).value_or(HostSet());
+  const HostSet own = HostSet::of(job.allocation->nodes);
   model::Licenses taken;
   for (const auto& [name, count] : model::licenses_of(job.licenses())) {
     const model::ResourceHierarchy* hierarchy = model::find_hierarchy(state.settings.resources, name);
     if (!hierarchy) continue;
     const auto nodes_in = [&](std::size_t layer) {
-      const HostSet nodes = HostSet::parse(hierarchy->layers[layer].nodes).value_or(HostSet());
+      const HostSet nodes = HostSet::of(hierarchy->layers[layer].nodes);
       return std::ranges::count_if(own.names(), [&](const std::string& node) { return nodes.contains(node); });
     };
     model::take_from_layers(

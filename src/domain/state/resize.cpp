@@ -38,7 +38,7 @@ void leave_node(ClusterState& state, const Job& job, model::NodeId node, Effect:
 
 void shrink(ClusterState& state, JobId id, const std::vector<model::NodeId>& lost) {
   for (const model::NodeId node : lost) {
-    lose_node(state, id, node, Loss::given_up);
+    lose_node(state, id, node, NodeLoss::given_up);
     leave_node(state, *state.job(id), node, Effect::End::abort);
   }
   take_nodes(state, id, lost);

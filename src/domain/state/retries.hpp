@@ -30,7 +30,8 @@ void note_end_of_run(const ClusterState& state, model::Job& job, Effect::End end
 /// A user has sent the job a signal. If it is one that asks for an end, an error of this run gets no retry.
 void note_signal(ClusterState& state, JobId id, std::uint16_t signal, std::uint32_t uid);
 
-/// Its nodes have cleaned up. Returns false if the job has to wait for RetryChecked; otherwise the run is recorded.
+/// Its nodes have cleaned up. Records the run, unless it has to wait for RetryChecked. Returns whether the caller is
+/// to finish it.
 bool conclude_run(ClusterState& state, JobId id);
 
 }  // namespace flurm::state

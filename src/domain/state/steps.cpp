@@ -144,7 +144,7 @@ void finish_steps(ClusterState& state, JobId job) {
   }
 }
 
-void lose_node(ClusterState& state, JobId id, model::NodeId node, Loss loss) {
+void lose_node(ClusterState& state, JobId id, model::NodeId node, NodeLoss loss) {
   constexpr std::uint32_t kKilled = 9;
   const auto restart_count = state.job(id)->restart_count;  // finish_step() replaces the job
   std::vector<std::shared_ptr<const Step>> there;
@@ -166,7 +166,7 @@ void lose_node(ClusterState& state, JobId id, model::NodeId node, Loss loss) {
       finish_step(state, id, step->slot);
     } else {
       // With --no-kill only what may still run on the node: its daemon may be well, and reach srun.
-      const bool all = loss == Loss::failed && !(step->request->flags & model::step_flag::no_kill);
+      const bool all = loss == NodeLoss::failed && !(step->request->flags & model::step_flag::no_kill);
       add_effect(state, {.job = id,
                          .restart_count = restart_count,
                          .action = effect::SignalStep{

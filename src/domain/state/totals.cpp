@@ -72,6 +72,12 @@ void count_in_totals(ClusterState& state, const model::Job* before, const model:
     totals.ended[end] += now.pending_count();
 }
 
+static void note_gpu_use(model::JobUse& used, const model::TresUsage& tres) {
+  if (tres.id == model::kGpuMemoryTres) used.gpu_memory_bytes = std::max(used.gpu_memory_bytes, tres.in.total);
+  if (tres.id == model::kGpuUtilizationTres && (used.gpu_percent == kNoVal32 || tres.in.total > used.gpu_percent))
+    used.gpu_percent = static_cast<std::uint32_t>(std::min<std::uint64_t>(tres.in.total, kNoVal32 - 1));
+}
+
 void note_job_use(ClusterState& state, JobId id, std::uint32_t slot, const model::StepUsage& usage,
                   std::uint32_t nodes) {
   if (state.format < kCountsJobs) return;
@@ -82,7 +88,9 @@ void note_job_use(ClusterState& state, JobId id, std::uint32_t slot, const model
     else
       job.used.steps_cpu_us += cpu_us;
     for (const model::TresUsage& tres : usage.tres) {
-      if (tres.id != acct::tres_mem || tres.in.total >= kNoVal64) continue;
+      if (tres.in.total >= kNoVal64) continue;
+      if (state.format >= model::kJudgesNodes) note_gpu_use(job.used, tres);
+      if (tres.id != acct::tres_mem) continue;
       const std::uint64_t largest_task = tres.in.max < kNoVal64 ? tres.in.max : 0;
       job.used.node_memory_bytes = std::max({job.used.node_memory_bytes, tres.in.total / nodes, largest_task});
     }

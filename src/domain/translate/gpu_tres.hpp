@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "conf/options.hpp"
+#include "model/step_usage.hpp"
 
 namespace flurm::ctld {
 
@@ -15,7 +16,8 @@ struct GpuTres {
   std::uint32_t id_on_nodes;
   std::string_view name;
 };
-inline constexpr std::array<GpuTres, 2> kGpuTres{{{998, "gres/gpumem"}, {999, "gres/gpuutil"}}};
+inline constexpr std::array<GpuTres, 2> kGpuTres{
+    {{model::kGpuMemoryTres, "gres/gpumem"}, {model::kGpuUtilizationTres, "gres/gpuutil"}}};
 
 /// As in Slurm since 23.02, gres/gpu in AccountingStorageTRES implies both.
 inline std::string with_gpu_tres(std::string list) {

@@ -18,7 +18,8 @@ sched::View scheduler_view(const state::ClusterState& state) {
                    .qos_usage = state.qos_usage,
                    .usage_counted = state.usage_counted,
                    .license_deficits = state.license_deficits,
-                   .run_history = state.run_history};
+                   .run_history = state.run_history,
+                   .user_failures = state.user_failures};
   view.settings.licenses = state.licenses();
   return view;
 }

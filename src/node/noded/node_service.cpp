@@ -163,7 +163,8 @@ std::vector<rpc::RequestFacts> NodeService::requests() {
 
 io::Task<Reply> NodeService::handle(Request request) {
   const std::uint16_t version = request.version();
-  if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput || request.type() == wire::kJobProgress) {
+  if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput || request.type() == wire::kJobProgress ||
+      request.type() == wire::kGpuIdleTimes) {
     auto monitoring = monitor_job(std::move(request));
     co_return co_await monitoring;
   }
@@ -609,6 +610,8 @@ io::Task<Reply> NodeService::step_stat(Request request) {
 io::Task<Reply> NodeService::monitor_job(Request request) {
   const std::uint16_t version = request.version();
   if (!node_.may_command(request.identity.uid)) co_return Reply::rc(Errc::user_id_missing, version);
+  if (request.type() == wire::kGpuIdleTimes)
+    co_return with_credential(Reply::of(request.type(), usage_.idle_gpus(), version));
   if (request.type() == wire::kJobUsage) {
     const auto asked = codec::unpack<wire::JobUsageRequest>(request.body(), version);
     co_return asked ? with_credential(Reply::of(request.type(), usage_.report(*asked), version)) : Reply::rc(Errc::einval, version);

@@ -28,6 +28,8 @@ void fields(codec::Archive& ar, JobUsageResponse& m) {
   ar("jobs", m.jobs);
 }
 
+void fields(codec::Archive& ar, GpuIdleTimes& m) { ar("idle_s", m.idle_s); }
+
 void fields(codec::Archive& ar, JobOutputRequest& m) {
   ar("uid", m.uid);
   ar("gid", m.gid);

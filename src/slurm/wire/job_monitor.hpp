@@ -11,7 +11,7 @@
 namespace flurm::wire {
 
 /// A response has the number of its request.
-inline constexpr MsgType kJobUsage{0xf100}, kJobOutput{0xf101}, kJobProgress{0xf102};
+inline constexpr MsgType kJobUsage{0xf100}, kJobOutput{0xf101}, kJobProgress{0xf102}, kGpuIdleTimes{0xf103};
 
 struct JobUsageRequest {
   std::uint32_t job_id = 0;  ///< 0: all jobs, without samples
@@ -60,6 +60,12 @@ struct JobProgressResponse {
   std::uint64_t digest = 0;  ///< of the file's size and end
 };
 
+/// To a JobUsageRequest of the type kGpuIdleTimes.
+struct GpuIdleTimes {
+  std::vector<std::uint32_t> idle_s;  ///< by device; 0: busy or not measured. Empty: the node measures none
+};
+
+void fields(codec::Archive& ar, GpuIdleTimes& m);
 void fields(codec::Archive& ar, JobUsageRequest& m);
 void fields(codec::Archive& ar, UsageSample& m);
 void fields(codec::Archive& ar, JobUsage& m);

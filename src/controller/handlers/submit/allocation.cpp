@@ -229,23 +229,8 @@ Answer notify_job(Controller& c, const Call& call) {
   if (!job) return rc_answer(call, Errc::invalid_job_id);
   if (!permits(c, call, JobRight::speak_for, *job)) return rc_answer(call, Errc::user_id_missing);
   if (!job->state.pending() && !job->state.running()) return rc_answer(call, Errc::already_done);
-  const model::JobRequest& r = *job->request;
-  if (r.other_port != 0 && !r.resp_host.empty()) {
-    wire::SrunUser message;
-    message.step_id.job_id = job->id;
-    message.msg = request->message;
-    const std::uint16_t version = client_version(r.client_version);
-    io::spawn(c.leader.delivery().tell_client({.host = r.resp_host, .port = r.other_port}, wire::MsgType::SRUN_USER_MSG,
-                                              codec::pack(message, version), version, r.user_id));
-    return rc_answer(call, Errc::success);
-  }
-  const model::Node* node = r.batch && job->state.running() ? snapshot->node(job->batch_host) : nullptr;
-  if (!node) return rc_answer(call, Errc::disabled);
-  wire::JobNotify message;
-  message.step_id.job_id = job->id;
-  message.message = request->message;
-  c.leader.delivery().tell_node(*node, wire::MsgType::REQUEST_JOB_NOTIFY, message);
-  return rc_answer(call, Errc::success);
+  const bool is_sent = c.leader.delivery().notify_owner(*snapshot, *job, request->message);
+  return rc_answer(call, is_sent ? Errc::success : Errc::disabled);
 }
 
 }  // namespace flurm::ctld

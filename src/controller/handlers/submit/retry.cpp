@@ -62,10 +62,9 @@ Result<void> could_run(Controller& c, const state::ClusterState& state, const mo
 /// service.
 std::string nodes_to_avoid(Controller& c, const state::ClusterState& state, const model::Job& job,
                            model::JobRequest request, const std::string& suspect) {
-  const auto hosts = [](const std::string& list) { return HostSet::parse(list).value_or(HostSet()); };
-  const HostSet earlier = recovery::avoided_nodes(job), last = hosts(suspect);
+  const HostSet earlier = recovery::avoided_nodes(job), last = HostSet::of(suspect);
   if (earlier.empty() && last.empty()) return "";
-  std::vector<std::string> unusable = (hosts(request.exc_nodes.str()) - earlier).names();
+  std::vector<std::string> unusable = (HostSet::of(request.exc_nodes.str()) - earlier).names();
   state.nodes.for_each([&](std::uint64_t, const auto& node) {
     namespace flag = model::node_flag;
     if (!node->removed && (node->base == model::NodeBase::down || node->has(flag::drain | flag::fail)))
@@ -75,7 +74,7 @@ std::string nodes_to_avoid(Controller& c, const state::ClusterState& state, cons
   const HostSet excluded(std::move(unusable));
   for (const HostSet& avoided : {earlier | last, last}) {
     request.exc_nodes = (excluded | avoided).str();
-    const bool is_required = !request.any_of_nodes && !(hosts(request.req_nodes.str()) & avoided).empty();
+    const bool is_required = !request.any_of_nodes && !(HostSet::of(request.req_nodes.str()) & avoided).empty();
     if (!avoided.empty() && !is_required && could_run(c, state, job, request)) return avoided.str();
   }
   return "";

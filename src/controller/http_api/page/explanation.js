@@ -16,18 +16,19 @@ function priorities(own, obstacles) {
       hasTiers && priority.tier])));
 }
 
-const FAULTS = ['error', 'oom', 'timeout', 'stall', 'launch', 'node'];
+const FAULTS = ['error', 'oom', 'timeout', 'stall', 'launch', 'node', 'idle_gpus'];
 
 // `heading` and `name` are those of the first column.
 export const attemptTable = (attempts, heading, name) => table([heading, 'Started', 'Duration', 'Nodes', 'Outcome'], attempts.map(each => [
   name(each), moment(each.start_time), span(each.end_time - each.start_time), each.nodes,
   el('span', {class: FAULTS.includes(each.outcome) ? 'bad' : null}, each.text)]));
 
-export const explained = ({job, summary, failure, cause, obstacles, remedies, eligible, start, priority, used, advice, federation, attempts, retry},
-  hasCharts) => [
+export const explained = ({job, summary, failure, cause, obstacles, remedies, eligible, start, priority, used, advice, federation, attempts, retry,
+  idle_gpus, failed_nodes}, hasCharts) => [
   el('p', {}, summary),
   federation && copies(federation),
   failure && section('Cause', failure.text),
+  idle_gpus && section('Idle GPUs', el('p', {class: 'bad'}, idle_gpus.text)),
   cause != null && section('Cause', obstacle(obstacles[cause])),
   start && section('Expected start', start.nodes && el('p', {}, el('b', {}, moment(start.time)), ` on ${start.nodes}`), note(start.text),
     start.likely_time && el('p', {}, 'Likely start, based on recent run times: ', el('b', {}, moment(start.likely_time)))),
@@ -35,6 +36,7 @@ export const explained = ({job, summary, failure, cause, obstacles, remedies, el
     list(remedies.map(each => el('code', {}, each)))),
   obstacles?.length > 1 && section('Other reasons', obstacles.filter((_, i) => i !== cause).map(obstacle)),
   priority && priorities({job, priority}, obstacles),
+  failed_nodes && section('Failing nodes', list(failed_nodes.map(each => each.text))),
   attempts?.length > 0 && section('Attempts', attemptTable(attempts, 'Attempt', each => each.attempt)),
   retry && section('Retries', el('p', {}, el('code', {}, retry.options)), el('p', {}, retry.text)),
   advice?.length > 0 && section('Recommendations', list(advice)),

@@ -1,6 +1,7 @@
 // The frame of the page. A view is a function that fills <main> and returns what brings it up to date.
 import {destroyCharts} from './charts.js';
 import {ask, cluster, follow} from './cluster.js';
+import {goodput} from './goodput.js';
 import {history as pastJobs} from './history.js';
 import {job} from './job.js';
 import {limits} from './limits.js';
@@ -10,7 +11,7 @@ import {plan} from './plan.js';
 import {queue} from './queue.js';
 import {trends} from './trends.js';
 
-const views = new Map(Object.entries({queue, history: pastJobs, job, nodes, node, plan, trends, limits, accounts, controllers}));
+const views = new Map(Object.entries({queue, history: pastJobs, job, nodes, node, plan, trends, goodput, limits, accounts, controllers}));
 const one = selector => document.querySelector(selector);
 const linkInAddress = () => location.hash.match(/^#sign-in\?link=(.*)/)?.[1];
 let update = null, updated = 0, wasReady = false, hadJobs = false;

@@ -49,6 +49,10 @@ const nodeFacts = ({node, ...more}, isReserved) => definitions({
   Booted: moment(more.boot_time), Daemon: more.version, System: more.os, Comment: more.comment,
 });
 
+const healthOf = health => health && (health.status !== 'ok' || health.events.length > 0) && el('div', {class: 'wrapped'},
+  section('Health', el('p', {}, health.text),
+    health.events.length > 0 && table(['Time', 'Event'], health.events.map(each => [moment(each.time), each.text]))));
+
 export function node(main, parameters) {
   const name = parameters.get('name') ?? '', path = `api/nodes/${encodeURIComponent(name)}`;
   const details = polled(path, 5, update), reservations = polled('api/reservations', 5, update);
@@ -68,8 +72,9 @@ export function node(main, parameters) {
     const {value, error} = details(cluster.nodes.get(name)), {reservations: all, reserved_nodes = ''} = reservations().value ?? {};
     resume.hidden = !['drained', 'draining', 'down'].includes(value?.node?.state);
     if (!value?.node) return fill(body, note(error ?? 'Loading…'));
-    const past = history(value.jobs.length).value;
-    fill(body, nodeFacts(value, hosts(reserved_nodes).includes(name)), reservationTable(all?.filter(each => hosts(each.nodes).includes(name))),
+    const past = history(`${value.jobs.length} ${value.node.state}`).value;
+    fill(body, nodeFacts(value, hosts(reserved_nodes).includes(name)), healthOf(past?.health),
+      reservationTable(all?.filter(each => hosts(each.nodes).includes(name))),
       value.jobs.length > 0 && section('Jobs', table(['Job', 'Name', 'User', 'State', 'Ends by'],
         value.jobs.map(job => [jobLink(job), job.name, job.user, jobState(job), moment(job.end_time)]))),
       past?.attempts.length > 0 && section('Latest attempts', note(past.summary),

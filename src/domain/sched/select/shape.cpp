@@ -174,4 +174,14 @@ Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition
   return shape;
 }
 
+Shape shape_within(Shape shape, const Bitmap& nodes) {
+  shape.nodes &= nodes;
+  for (Bitmap& alternative : shape.alternatives) alternative &= nodes;
+  for (Shape::Boot& boot : shape.boots) boot.nodes &= nodes;
+  if (shape.ready.size() != 0) shape.ready &= nodes;
+  for (auto* variant : {&shape.unbooted, &shape.anywhere, &shape.preferred})
+    if (*variant) *variant = std::make_shared<const Shape>(shape_within(**variant, nodes));
+  return shape;
+}
+
 }  // namespace flurm::sched

@@ -44,4 +44,7 @@ struct Shape {
 Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                          const model::Settings& settings, bool admitted = false);
 
+/// The same on those of its nodes that are among `nodes`.
+Shape shape_within(Shape shape, const Bitmap& nodes);
+
 }  // namespace flurm::sched

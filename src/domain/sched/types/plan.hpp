@@ -15,6 +15,7 @@
 #include "model/backfill.hpp"
 #include "model/job.hpp"
 #include "model/node.hpp"
+#include "model/node_health.hpp"
 #include "model/partition.hpp"
 #include "model/reservation.hpp"
 #include "model/run_history.hpp"
@@ -34,6 +35,7 @@ struct View {
   TimeS usage_counted;                                // priorities follow usage when it is counted, not job by job
   std::string license_deficits;                       // in use outside the cluster
   PersistentMap<model::RunHistory> run_history;       // by user id
+  PersistentMap<model::UserFailures> user_failures;   // likewise
 };
 
 /// Budgets, so that a pass ends; counts, so that a pass can be repeated. Source: SchedulerParameters.

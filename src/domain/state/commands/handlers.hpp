@@ -28,6 +28,11 @@ Reply apply_to(ClusterState& state, const ResetTime& command);
 Reply apply_to(ClusterState& state, const MemoryReduced& command);
 Reply apply_to(ClusterState& state, const RetryChecked& command);
 Reply apply_to(ClusterState& state, const JobStalled& command);
+Reply apply_to(ClusterState& state, const ActOnNodes& command);
+Reply apply_to(ClusterState& state, const IdleGpusJudged& command);
+/// For the job of a node check, to which neither limits nor the node's drain apply.
+Reply submit_check(ClusterState& state, const SubmitJob& command);
+bool start_check_job(ClusterState& state, const Schedule::Start& start);
 Reply apply_to(ClusterState& state, const PutReservation& command);
 Reply apply_to(ClusterState& state, const DeleteReservation& command);
 Reply apply_to(ClusterState& state, const AddNodes& command);

@@ -106,7 +106,7 @@ bool goes_on_without(const ClusterState& state, const Job& job, const std::strin
 }
 
 void take_node_from_job(ClusterState& state, JobId id, model::NodeId lost) {
-  lose_node(state, id, lost, Loss::failed);
+  lose_node(state, id, lost, NodeLoss::failed);
   take_nodes(state, id, {lost});
 }
 

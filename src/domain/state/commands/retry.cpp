@@ -8,6 +8,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/mail.hpp"
+#include "state/node_health.hpp"
 #include "state/preempt.hpp"
 #include "state/retries.hpp"
 
@@ -38,6 +39,7 @@ Outcome outcome_of_end(const Job& job, Effect::End end) {
       if (job.reason == model::JobReason::none) return Outcome::cancelled;  // scancel with KILL_FAIL_JOB
       return job.reason == model::JobReason::launch_failed ? Outcome::launch : Outcome::error;
     default:
+      if (job.recovery && job.recovery->idle_gpus.has_ended_job) return Outcome::idle_gpus;
       return job.state.ended() ? Outcome::cancelled : Outcome::requeued;
   }
 }
@@ -88,6 +90,7 @@ void record_attempt(ClusterState& state, JobId id, std::string decision) {
                       .exit_code = job.exit_code,
                       .evidence = job.recovery ? job.recovery->evidence : "",
                       .decision = decision.empty() ? why_no_retry(job, outcome) : std::move(decision)});
+  account_run(state, id, outcome);
 }
 
 void end_after_all(ClusterState& state, JobId id) {
@@ -101,10 +104,9 @@ void end_after_all(ClusterState& state, JobId id) {
 
 /// The nodes that the user has excluded stay so.
 void avoid_nodes(Job& job, model::JobRequest& request, const std::string& nodes) {
-  const auto hosts = [](const std::string& list) { return HostSet::parse(list).value_or(HostSet()); };
-  const HostSet own = hosts(request.exc_nodes.str()) - recovery::avoided_nodes(job);
-  request.exc_nodes = (own | hosts(nodes)).str();
-  job.recovery->avoided_nodes = (hosts(nodes) - own).str();
+  const HostSet own = HostSet::of(request.exc_nodes.str()) - recovery::avoided_nodes(job);
+  request.exc_nodes = (own | HostSet::of(nodes)).str();
+  job.recovery->avoided_nodes = (HostSet::of(nodes) - own).str();
 }
 
 /// Returns why the update is rejected, if it is.
@@ -162,8 +164,12 @@ bool conclude_run(ClusterState& state, JobId id) {
     return false;
   }
   if (is_undecided(job)) end_after_all(state, id);
+  const bool is_check = checked_node(state, *state.job(id)) != nullptr;
   record_attempt(state, id, "");
-  return true;
+  if (!is_check) return true;
+  finish_run(state, id, Restart::after_delay);
+  if (state.job(id)->state.pending()) end_pending(state, id, JobBase::cancelled);  // the next check is a new job
+  return false;
 }
 
 Reply apply_to(ClusterState& state, const RetryChecked& command) {

@@ -164,7 +164,7 @@ bool requests_license_choice(const Job& job, std::string_view choice) {
 }
 
 /// The job, or the task that is split off for it, has its nodes now. 0 when it cannot start.
-JobId start_job(ClusterState& state, const Schedule::Start& start) {
+JobId start_job(ClusterState& state, const Schedule::Start& start, bool is_check = false) {
   const Job* found = state.job(start.job);
   if (!found) return {};
   if (start.task != kNoVal32) {
@@ -179,7 +179,8 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
     if (chosen == choices.end()) return {};
     found = &in_chosen_qos.emplace(std::move(*chosen));
   }
-  if (!eligible(state, *found) || found->misses_deadline(state.now) || !fits(state, *found, start)) return {};
+  if (!eligible(state, *found) || found->misses_deadline(state.now) || !(is_check || fits(state, *found, start)))
+    return {};
   if (found->array && found->array->task == kNoVal32 && start.task == kNoVal32) return {};
   if (!requests_license_choice(*found, start.license_choice)) return {};
   const auto ports = find_job_ports(state, found->request->resv_port_cnt, start.shares);
@@ -293,6 +294,12 @@ void set_waiting(ClusterState& state, const Schedule::Wait& wait) {
 }
 
 }  // namespace
+
+bool start_check_job(ClusterState& state, const Schedule::Start& start) {
+  const JobId id = state.partition(start.partition) ? start_job(state, start, true) : JobId{};
+  if (id.v) begin(state, id);
+  return id.v != 0;
+}
 
 Reply apply_to(ClusterState& state, const Schedule& command) {
   for (const Schedule::Start& start : command.starts) {

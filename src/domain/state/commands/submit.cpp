@@ -46,8 +46,8 @@ const Job* recent_job_of(const ClusterState& state, std::uint32_t user_id, JobId
 }
 
 /// `id` and `record` are given for the copy of another cluster's job.
-Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
-             std::optional<model::Federated> record = {}) {
+Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {}, std::optional<model::Federated> record = {},
+             bool is_check = false) {
   const bool is_copy = record.has_value();
   if (!is_copy && state.federation.self != 0) {
     auto own = origin_record(state, command);
@@ -59,14 +59,16 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
   bind_dependencies(state, dependencies);
   if (!is_copy && !check_targets_known(state, command.request, dependencies)) return {.code = Errc::dependency};
   model::JobRequest request = command.request;
-  const auto charged_to = find_charged_to(state, request, command.partitions);
+  auto charged_to = find_charged_to(state, request, command.partitions, is_check);
+  if (!charged_to && is_check) charged_to = ChargedTo();
   if (!charged_to) return {.code = charged_to.error().code, .text = charged_to.error().text};
   if (auto able = check_expansion(state, dependencies, command.partitions, charged_to->qos); !able)
     return {.code = able.error().code, .text = able.error().text};
   std::uint32_t time_limit = command.time_limit;
   const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
   const model::BurstBuffer* buffer = command.buffer ? &*command.buffer : nullptr;
-  if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, buffer, time_limit); !within)
+  if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, buffer, time_limit);
+      !within && !is_check)
     return {.code = within.error().code, .text = within.error().text};
   if (!is_copy) id = new_job_id(state);
   if (!id.v) return {.code = Errc::error_on_desc_to_record_copy};
@@ -89,7 +91,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
   if (command.cron) job.cron = std::make_shared<const model::CronEntry>(*command.cron);
   if (command.buffer) job.buffer = std::make_shared<const model::BurstBuffer>(*command.buffer);
   job.partition = command.partitions;
-  job.time_limit = time_limit;
+  job.time_limit = is_check ? command.time_limit : time_limit;
   job.time_limit_implied = is_submitted_without_time_limit(state, job);
   job.dependencies = std::move(dependencies);
   job.submit_time = is_copy ? state.federation.submit_time_of_copy(id, state.now) : state.now;
@@ -130,6 +132,8 @@ Reply drained(const ClusterState& state) { return {.code = Errc::submissions_dis
 Errc submit_copy(ClusterState& state, const SubmitJob& command, JobId id, const model::Federated& record) {
   return state.drain.on ? Errc::submissions_disabled : submit(state, command, id, record).code;
 }
+
+Reply submit_check(ClusterState& state, const SubmitJob& command) { return submit(state, command, {}, {}, true); }
 
 Reply apply_to(ClusterState& state, const SubmitJob& command) {
   return state.drain.on ? drained(state) : submit(state, command);

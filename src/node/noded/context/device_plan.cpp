@@ -120,7 +120,7 @@ void plan_imex_channel(exec::StepLaunch& plan, const wire::Cred& cred, const Nod
   const auto major = imex_major(setup.config);
   if (!major) return;
   for (const wire::ImexChannel& channel : cred.imex_channels)
-    if (channel.nodes.empty() || HostSet::parse(channel.nodes).value_or(HostSet()).contains(setup.facts.node_name)) {
+    if (channel.nodes.empty() || HostSet::of(channel.nodes).contains(setup.facts.node_name)) {
       plan.imex_channel = {.major = *major, .minor = channel.id};
       if (const auto count = imex_channels_of_driver(); count && channel.id >= *count)
         add_opening(plan, fmt::format("flurmstepd: warning: the driver has no IMEX channel {}; imex_channel_count must "

@@ -86,8 +86,26 @@ void UsageMonitor::configure() {
   if (std::exchange(interval_s_, wanted_s) == wanted_s) return;
   sampling_since_ = io::now();
   const std::uint64_t interval_ms = std::uint64_t{wanted_s} * 1000;
+  gpu_timer_.reset();
   if (wanted_s == 0) return timer_.reset();
+  if (node_.setup.gres.gpus())  // often enough to miss no reading
+    gpu_timer_.emplace(node_.loop, [this] { sample_gpus(); }).start(interval_ms / 2, interval_ms / 2);
   timer_.emplace(node_.loop, [this] { sample_jobs(); }).start(interval_ms, interval_ms);
+}
+
+void UsageMonitor::sample_gpus() {
+  const NodeSetup& setup = node_.setup;
+  const bool measures = interval_s_ != 0 && setup.gres.can_read_gpus();
+  idle_times_.add(
+      measures ? exec::load_readings(setup.settings.spool_directory + exec::kGpuReadings) : exec::DeviceReadings(),
+      io::monotonic_ms(), std::uint64_t{interval_s_} * 2000);
+}
+
+wire::GpuIdleTimes UsageMonitor::idle_gpus() {
+  sample_gpus();
+  const GresKind* gpus = node_.setup.gres.gpus();
+  return gpus && node_.setup.gres.gpu_problem.empty() ? wire::GpuIdleTimes{idle_times_.of(*gpus)}
+                                                      : wire::GpuIdleTimes();
 }
 
 void UsageMonitor::sample_jobs() {

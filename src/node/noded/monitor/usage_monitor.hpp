@@ -4,6 +4,7 @@
 
 #include "io/timer.hpp"
 #include "noded/context/node_context.hpp"
+#include "noded/monitor/gpu_idle_times.hpp"
 
 namespace flurm::noded {
 
@@ -16,12 +17,15 @@ class UsageMonitor {
   /// At startup and after a reconfiguration.
   void configure();
   wire::JobUsageResponse report(const wire::JobUsageRequest& request) const;
+  wire::GpuIdleTimes idle_gpus();
 
  private:
   void sample_jobs();
+  void sample_gpus();
 
   NodeContext& node_;
-  std::optional<io::Timer> timer_;
+  std::optional<io::Timer> timer_, gpu_timer_;
+  GpuIdleTimes idle_times_;
   std::uint32_t interval_s_ = 0;
   TimeS sampling_since_;
 };

@@ -23,8 +23,7 @@ constexpr std::uint64_t kPowerActionMs = 300'000;
 std::vector<Feature> own_features(const NodeSetup& setup) {
   std::vector<Feature> own;
   for (const Feature& each : setup.config.helpers.features) {
-    const bool here =
-        each.nodes.empty() || HostSet::parse(each.nodes).value_or(HostSet()).contains(setup.facts.node_name);
+    const bool here = each.nodes.empty() || HostSet::of(each.nodes).contains(setup.facts.node_name);
     if (here && std::ranges::count(own, each.name, &Feature::name) == 0) own.push_back(each);
   }
   return own;

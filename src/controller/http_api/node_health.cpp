@@ -1,0 +1,140 @@
+// http_api/node_health.cpp — see node_health.hpp.
+#include "http_api/node_health.hpp"
+
+#include <algorithm>
+
+#include "http_api/usage_review.hpp"
+#include "recovery/evidence.hpp"
+#include "translate/node_actions.hpp"
+
+namespace flurm::api {
+namespace {
+
+using conf::PolicyMode;
+using Streak = model::UserFailures::Streak;
+
+struct NodeStatus {
+  std::string_view word = "ok";
+  std::string text;
+};
+
+/// How many users avoid each node.
+std::map<std::string, std::size_t> avoiding_users(const State& state, const conf::RecoveryPolicy& policy, TimeS now) {
+  std::map<std::string, std::size_t> counts;
+  state.user_failures.for_each([&](std::uint64_t, const auto& user) {
+    for (const Streak& streak : user->streaks)
+      if (streak.avoids_at(now) && policy.bad_nodes.mode != PolicyMode::off) ++counts[streak.node];
+    return true;
+  });
+  return counts;
+}
+
+std::string next_in_quarantine(const model::Node& node, const conf::NodeCheckRule& rule, bool is_covered) {
+  const model::NodeHealth& health = *node.health;
+  if (health.check_job.v != 0) return fmt::format("Check job {} is running.", health.check_job.v);
+  const bool has_failed = health.stage == model::NodeHealth::Stage::quarantined && !health.check_failure.empty();
+  if (is_covered && rule.mode == PolicyMode::act && health.stage != model::NodeHealth::Stage::held &&
+      (!has_failed || rule.reboots))
+    return "It is checked when it is idle, and returns if it passes.";
+  return fmt::format("After a repair: scontrol update NodeName={} State=RESUME", node.config.name);
+}
+
+NodeStatus status_of_node(const model::Node& node, const conf::RecoveryPolicy& policy, const recovery::NodeView& view,
+                          std::size_t avoiding) {
+  const model::NodeHealth& health = recovery::health_of(node);
+  const conf::NodeCheckRule& rule = policy.node_check;
+  const bool is_covered = recovery::check_partition(rule, view, node.id) != nullptr;
+  if (recovery::is_quarantined(node))
+    return {"quarantined", fmt::format("{}. {}", node.reason, next_in_quarantine(node, rule, is_covered))};
+  const PolicyMode mode = health.check_failure.empty() ? policy.bad_nodes.mode : rule.mode;
+  if (const std::string why = recovery::suspicion(node, view.now); !why.empty() && mode != PolicyMode::off)
+    return {"suspect", fmt::format("Suspect: {}.", why)};
+  if (health.check_job.v != 0) return {"checking", fmt::format("Check job {} is running.", health.check_job.v)};
+  if (recovery::is_draining_for_check(node)) return {"draining", "Its check starts when its jobs have ended."};
+  if (avoiding != 0) return {"avoided", fmt::format("The runs of {} keep failing here.", count_text(avoiding, "user"))};
+  if (const TimeS deadline = recovery::check_deadline(rule, view, node);
+      is_covered && deadline < view.now && !node.asleep())
+    return {"overdue", fmt::format("Its check has been overdue for {}.", span_text(view.now - deadline))};
+  return {.text = "Nothing speaks against this node."};
+}
+
+Json status_json(const model::Node& node, const NodeStatus& status) {
+  return Json::object()
+      .set("node", node.config.name)
+      .set("status", status.word)
+      .set("text", status.text)
+      .set("checked_at", recovery::health_of(node).checked_at);
+}
+
+}  // namespace
+
+void add_node_health(Report& report, const State& state, const conf::RecoveryPolicy& policy, const model::Node& node,
+                     TimeS now) {
+  const model::NodeHealth& health = recovery::health_of(node);
+  const recovery::NodeView view = ctld::node_view(state, now);
+  const NodeStatus status = status_of_node(node, policy, view, avoiding_users(state, policy, now)[node.config.name]);
+  const bool shows_evidence = policy.bad_nodes.mode != PolicyMode::off;
+  const std::string evidence = shows_evidence ? recovery::evidence_text(health, now) : "";
+  std::string text = "\nHealth\n  " + printable(status.text) + "\n";
+  if (!evidence.empty() && status.word != "suspect" && status.word != "quarantined")
+    text += fmt::format("  Too little evidence for a quarantine: {}.\n", evidence);
+  if (recovery::check_partition(policy.node_check, view, node.id))
+    text += fmt::format("  Last check: {}. The next is due by {}.\n",
+                        health.checked_at ? local_time_text(health.checked_at) : "never",
+                        local_time_text(recovery::check_deadline(policy.node_check, view, node)));
+  Json events = Json::list();
+  for (const model::NodeHealth::Event& event : health.events) {
+    events.add(
+        Json::object().set("time", event.time).set("kind", model::event_name(event.kind)).set("text", event.text));
+    text += fmt::format("  {}  {}\n", local_time_text(event.time), printable(event.text));
+  }
+  report.json.set("health", status_json(node, status).set("evidence", evidence).set("events", events));
+  report.text.insert(report.text.find('\n') + 1, text);
+}
+
+Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, TimeS now) {
+  const recovery::NodeView view = ctld::node_view(state, now);
+  auto avoiding = avoiding_users(state, policy, now);
+  Json list = Json::list();
+  std::string lines;
+  std::size_t all = 0, listed = 0;
+  state.nodes.for_each([&](std::uint64_t, const auto& node) {
+    if (node->removed) return true;
+    ++all;
+    const NodeStatus status = status_of_node(*node, policy, view, avoiding[node->config.name]);
+    if (status.word == "ok") return true;
+    ++listed;
+    list.add(status_json(*node, status));
+    lines += fmt::format("{:<16} {:<12} {}\n", node->config.name, status.word, printable(status.text));
+    return true;
+  });
+  const std::string_view bad_nodes = conf::mode_name(policy.bad_nodes.mode),
+                         checks = conf::mode_name(policy.node_check.mode);
+  const std::string summary = fmt::format("BadNodes is in mode {}, and NodeCheck in mode {}. Listed: {} of {}.",
+                                          bad_nodes, checks, listed, count_text(all, "node"));
+  return {Json::object()
+              .set("summary", summary)
+              .set("bad_nodes_mode", bad_nodes)
+              .set("node_check_mode", checks)
+              .set("nodes", list),
+          summary + (lines.empty() ? "\n" : fmt::format("\n\n{:<16} {:<12} DETAILS\n{}", "NODE", "STATUS", lines))};
+}
+
+void add_failed_nodes(Report& report, const State& state, PolicyMode mode, const model::Job& job, TimeS now) {
+  const model::UserFailures* user = mode == PolicyMode::off ? nullptr : state.user_failures.find(job.request->user_id);
+  if (!user || !(job.state.pending() || job.state.base == model::JobBase::failed)) return;
+  Json list = Json::list();
+  for (const Streak& streak : user->streaks) {
+    if (!streak.avoids_at(now)) continue;
+    const std::string text =
+        fmt::format("The last {} runs of this user on {} failed. {}", streak.failures, streak.node,
+                    mode == PolicyMode::act ? fmt::format("The user's jobs avoid it until {}, unless they need it.",
+                                                          local_time_text(streak.last + model::UserFailures::kAvoidsS))
+                                            : fmt::format("To avoid it, submit with --exclude={}.", streak.node));
+    report.text += fmt::format("{}  {}\n", list.empty() ? "\nFailing nodes\n" : "", text);
+    list.add(Json::object().set("node", streak.node).set("is_avoided", mode == PolicyMode::act).set("text", text));
+  }
+  if (!list.empty()) report.json.set("failed_nodes", list);
+}
+
+}  // namespace flurm::api

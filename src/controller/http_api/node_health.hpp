@@ -1,0 +1,18 @@
+// http_api/node_health.hpp — suspect nodes, quarantines and checks, with their evidence. Any thread.
+#pragma once
+#include "conf/recovery_policy.hpp"
+#include "http_api/records.hpp"
+
+namespace flurm::api {
+
+/// Adds `health` to the explanation of a node that exists.
+void add_node_health(Report& report, const State& state, const conf::RecoveryPolicy& policy, const model::Node& node,
+                     TimeS now);
+
+/// The nodes that need attention: `flurm report nodes`.
+Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, TimeS now);
+
+/// Adds `failed_nodes` to the explanation of a job: those on which its user's runs keep failing.
+void add_failed_nodes(Report& report, const State& state, conf::PolicyMode mode, const model::Job& job, TimeS now);
+
+}  // namespace flurm::api

@@ -1,0 +1,75 @@
+// model/node_health.cpp — see node_health.hpp.
+#include "model/node_health.hpp"
+
+#include "codec/archive.hpp"
+
+namespace flurm::model {
+
+std::string_view event_name(NodeHealth::Event::Kind kind) {
+  constexpr auto kNames = std::to_array<std::string_view>(
+      {"suspect", "quarantine", "reboot", "drain", "check_passed", "check_failed", "no_check", "resume"});
+  const auto index = static_cast<std::size_t>(kind);
+  return kNames[index < kNames.size() ? index : 0];
+}
+
+void fields(codec::Archive& ar, NodeHealth::Evidence& evidence) {
+  ar("user_id", evidence.user_id);
+  ar("failures", evidence.failures);
+  ar("odds_alone", evidence.odds[0]);
+  ar("odds_with_others", evidence.odds[1]);
+}
+
+void fields(codec::Archive& ar, NodeHealth::Event& event) {
+  ar("time", event.time);
+  ar("kind", event.kind);
+  ar("text", event.text);
+}
+
+void fields(codec::Archive& ar, NodeHealth& health) {
+  ar("evidence", health.evidence);
+  ar("successes", health.successes);
+  ar("first_failure", health.first_failure);
+  ar("last_failure", health.last_failure);
+  ar("last_outage", health.last_outage);
+  ar("is_reported", health.is_reported);
+  ar("stage", health.stage);
+  ar("returns", health.returns);
+  ar("returned_at", health.returned_at);
+  ar("check_job", health.check_job);
+  ar("quarantine_max", health.quarantine_max);
+  ar("checked_at", health.checked_at);
+  ar("check_postponed_at", health.check_postponed_at);
+  ar("check_failure", health.check_failure);
+  ar("events", health.events);
+  ar("event_count", health.event_count);
+}
+
+void fields(codec::Archive& ar, UserFailures::Streak& streak) {
+  ar("node", streak.node);
+  ar("failures", streak.failures);
+  ar("rate", streak.rate);
+  ar("last", streak.last);
+  ar("is_avoided", streak.is_avoided);
+  ar("can_confirm", streak.can_confirm);
+}
+
+void fields(codec::Archive& ar, UserFailures& user) {
+  ar("user_id", user.user_id);
+  ar("rate_after_success", user.after_success.value);
+  ar("runs_after_success", user.after_success.runs);
+  ar("rate_after_failure", user.after_failure.value);
+  ar("runs_after_failure", user.after_failure.runs);
+  ar("last_failed", user.last_failed);
+  ar("fails_everywhere", user.fails_everywhere);
+  ar("streaks", user.streaks);
+}
+
+void fields(codec::Archive& ar, NodeAction& action) {
+  ar("kind", action.kind);
+  ar("node", action.node);
+  ar("remark", action.remark);
+  ar("partition", action.partition);
+  ar("share", action.share);
+}
+
+}  // namespace flurm::model

@@ -1,0 +1,103 @@
+// model/node_health.hpp — what the outcomes of jobs and deep checks have shown about a node, and what was done about
+// it.
+#pragma once
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "model/job.hpp"
+
+namespace flurm::model {
+
+/// The stored numbers are integers, so that all controllers agree. The enumerations are stored too, so only append.
+struct NodeHealth {
+  /// What one user's runs say against the node.
+  struct Evidence {
+    static constexpr std::uint32_t kEven = 1024;
+    std::uint32_t user_id = 0, failures = 0;
+    /// Likelihood ratios of "the node is bad" in units of 1/kEven, from runs on it alone and on several nodes.
+    std::array<std::uint32_t, 2> odds{kEven, kEven};
+  };
+  enum class Stage : std::uint8_t {
+    in_service,
+    draining_for_check,
+    quarantined,
+    rebooted,  ///< in quarantine
+    held,      ///< in quarantine until an administrator resumes it
+  };
+  struct Event {
+    enum class Kind : std::uint8_t { suspect, quarantine, reboot, drain, check_passed, check_failed, no_check, resume };
+    TimeS time;
+    Kind kind = Kind::suspect;
+    std::string text;
+  };
+
+  std::vector<Evidence> evidence;
+  std::uint32_t successes = 0;  ///< since `first_failure`
+  TimeS first_failure, last_failure, last_outage;
+  bool is_reported = false;  ///< as a suspect
+
+  Stage stage = Stage::in_service;
+  std::uint8_t returns = 0;  ///< from quarantine, each soon after the one before
+  TimeS returned_at;
+
+  JobId check_job;                   ///< 0: no check is running
+  std::uint32_t quarantine_max = 0;  ///< if that check fails and fewer nodes are in quarantine, this one joins them
+  TimeS checked_at, check_postponed_at;
+  std::string check_failure;  ///< empty: the last check passed, or an administrator has resumed the node
+
+  std::vector<Event> events;  ///< the latest, oldest first
+  std::uint64_t event_count = 0;
+};
+
+/// The word of the API and the log.
+std::string_view event_name(NodeHealth::Event::Kind kind);
+
+/// How often a user's runs fail by themselves, and on which nodes they keep failing.
+struct UserFailures {
+  static constexpr std::uint32_t kAlways = 1U << 16;
+  static constexpr std::int64_t kAvoidsS = std::int64_t{24} * 3600;
+  /// The mean of the latest runs, which starts from a guess.
+  struct Rate {
+    std::uint32_t value = 0;  ///< in units of 1/kAlways
+    std::uint32_t runs = 0;
+    bool operator==(const Rate&) const = default;
+  };
+  /// Failures on a node without a success there in between.
+  struct Streak {
+    std::string node;
+    std::uint32_t failures = 0;
+    std::uint32_t rate = 0;  ///< the user's, before the first of them
+    TimeS last;
+    bool is_avoided = false;
+    bool can_confirm = true;  ///< the runs had no other node, and no run has succeeded elsewhere since it is avoided
+    bool avoids_at(TimeS now) const { return is_avoided && now < last + kAvoidsS; }
+    bool operator==(const Streak&) const = default;
+  };
+
+  std::uint32_t user_id = 0;
+  Rate after_success{kAlways / 12}, after_failure{kAlways / 2};
+  bool last_failed = false, fails_everywhere = false;
+  std::vector<Streak> streaks;
+  bool operator==(const UserFailures&) const = default;
+};
+
+/// A decision of recovery/node_policy.hpp.
+struct NodeAction {
+  enum class Kind : std::uint8_t { report, quarantine, reboot, drain_for_check, undrain, start_check };
+  Kind kind = Kind::report;
+  NodeId node = 0;
+  std::string remark;     ///< of a report: why the node stays in service
+  std::string partition;  ///< of a check, like the following
+  NodeShare share;
+};
+
+void fields(codec::Archive& ar, NodeHealth::Evidence& evidence);
+void fields(codec::Archive& ar, NodeHealth::Event& event);
+void fields(codec::Archive& ar, NodeHealth& health);
+void fields(codec::Archive& ar, UserFailures::Streak& streak);
+void fields(codec::Archive& ar, UserFailures& user);
+void fields(codec::Archive& ar, NodeAction& action);
+
+}  // namespace flurm::model

@@ -1,0 +1,207 @@
+// recovery/evidence.cpp — see evidence.hpp.
+#include "recovery/evidence.hpp"
+
+#include <algorithm>
+
+#include "conf/values.hpp"
+
+namespace flurm::recovery {
+namespace {
+
+using model::NodeHealth;
+using model::UserFailures;
+using Evidence = NodeHealth::Evidence;
+using Streak = UserFailures::Streak;
+
+constexpr double kBadNodeFails = 0.1;  // of the runs on it
+constexpr double kPriorOdds = 0.002;   // that a node is bad
+constexpr double kSuspectOdds = 4096;
+constexpr double kUserOddsMax = 512;  // below kSuspectOdds, which therefore takes two users beside the one left out
+constexpr double kRateMin = 0.01, kRateMax = 0.99;
+constexpr std::uint32_t kRateRunsMax = 128, kGuessRuns = 4;  // the first guess weighs as much as so many runs
+constexpr std::size_t kUsersMax = 32, kStreaksMax = 64;
+constexpr std::int64_t kEvidenceKeptS = std::int64_t{30} * 24 * 3600, kOneOutageS = 60;
+
+double odds_of(std::uint32_t stored) { return static_cast<double>(stored) / Evidence::kEven; }
+std::uint32_t stored_odds(double odds) {
+  return static_cast<std::uint32_t>(std::clamp(odds, 1.0, kUserOddsMax) * Evidence::kEven);
+}
+double user_odds(const Evidence& each) { return std::min(odds_of(each.odds[0]) * odds_of(each.odds[1]), kUserOddsMax); }
+double rate_of(std::uint32_t stored) { return static_cast<double>(stored) / UserFailures::kAlways; }
+
+bool has_evidence(const NodeHealth* health, TimeS now) {
+  return health && !health->evidence.empty() && now - health->last_failure < kEvidenceKeptS;
+}
+
+double odds_of_all_users(const NodeHealth& health) {
+  double odds = 1;
+  for (const Evidence& each : health.evidence) odds *= user_odds(each);
+  return odds;
+}
+
+double odds_without_highest(const NodeHealth& health) {
+  if (health.evidence.empty()) return 1;
+  return odds_of_all_users(health) / user_odds(*std::ranges::max_element(health.evidence, {}, user_odds));
+}
+
+double chance_of_being_bad(const NodeHealth* health, TimeS now) {
+  const double odds = kPriorOdds * (has_evidence(health, now) ? odds_of_all_users(*health) : 1);
+  return odds / (1 + odds);
+}
+
+Evidence& evidence_of(NodeHealth& health, std::uint32_t user_id) {
+  auto& list = health.evidence;
+  if (const auto known = std::ranges::find(list, user_id, &Evidence::user_id); known != list.end()) return *known;
+  if (list.size() == kUsersMax) list.erase(std::ranges::min_element(list, {}, user_odds));
+  return list.emplace_back(Evidence{.user_id = user_id});
+}
+
+void add_failure(NodeOfRun& node, const WeighedRun& run, std::uint32_t user_id, bool is_wide, double ratio) {
+  auto health = std::make_shared<NodeHealth>(node.health ? *node.health : NodeHealth());
+  if (!has_evidence(health.get(), run.now)) {
+    forget_evidence(*health);
+    health->first_failure = run.now;
+  }
+  Evidence& evidence = evidence_of(*health, user_id);
+  ++evidence.failures;
+  evidence.odds[is_wide] = stored_odds(odds_of(evidence.odds[is_wide]) * ratio);
+  health->last_failure = run.now;
+  if (run.is_outage) health->last_outage = run.now;
+  node.health = std::move(health);
+}
+
+/// A run on one node does not test the network, so each kind of run clears only its own kind of evidence. The highest
+/// user's ratio falls separately; otherwise that user could absorb successes and keep the others' evidence alive.
+void add_success(NodeOfRun& node, TimeS now, bool is_wide) {
+  const auto is_raised = [&](const Evidence& each) { return each.odds[is_wide] > Evidence::kEven; };
+  if (!has_evidence(node.health.get(), now) || std::ranges::none_of(node.health->evidence, is_raised)) return;
+  auto health = std::make_shared<NodeHealth>(*node.health);
+  ++health->successes;
+  const Evidence* highest = &*std::ranges::max_element(health->evidence, {}, user_odds);
+  double rest = 1 - kBadNodeFails;
+  for (Evidence& each : health->evidence) {
+    const double odds = odds_of(each.odds[is_wide]) * (&each == highest ? 1 - kBadNodeFails : rest);
+    if (&each != highest) rest = std::min(odds, 1.0);
+    each.odds[is_wide] = stored_odds(odds);
+  }
+  std::erase_if(health->evidence, [](const Evidence& each) { return user_odds(each) <= 1; });
+  if (health->check_failure.empty() && odds_without_highest(*health) < kSuspectOdds / 16) health->is_reported = false;
+  node.health = std::move(health);
+}
+
+/// Returns the chance that the failure was the job's own.
+double weigh_failure(const WeighedRun& run, std::span<NodeOfRun> nodes, std::uint32_t user_id, double own_rate,
+                     Weighing& result) {
+  std::vector<double> passes;  // the chance that each node lets a run succeed
+  double succeeds = 1 - own_rate;
+  for (const NodeOfRun& node : nodes)
+    succeeds *= passes.emplace_back(1 - kBadNodeFails * chance_of_being_bad(node.health.get(), run.now));
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const double if_sound = succeeds / passes[i];
+    const double ratio = (1 - if_sound * (1 - kBadNodeFails)) / (1 - if_sound);
+    if (ratio > 1.01 || nodes.size() <= kStreaksMax) add_failure(nodes[i], run, user_id, nodes.size() > 1, ratio);
+    if (nodes[i].health && has_failed_jobs(*nodes[i].health, run.now)) result.blamed_node = nodes[i].name;
+  }
+  return own_rate / (1 - succeeds);
+}
+
+/// The user's own rate makes so many failures in a row unlikely.
+bool is_long_streak(std::uint32_t failures, double rate) {
+  constexpr double kByChanceMax = 1e-4;
+  constexpr std::uint32_t kShortest = 4, kAlwaysLong = 100;
+  double chance = 1;
+  for (std::uint32_t i = 0; i < std::min(failures, kAlwaysLong); ++i) chance *= rate;
+  return failures >= kShortest && chance <= kByChanceMax;
+}
+
+Streak& streak_on(UserFailures& user, const std::string& node) {
+  auto& list = user.streaks;
+  if (const auto known = std::ranges::find(list, node, &Streak::node); known != list.end()) return *known;
+  const auto worth = [](const Streak& each) { return std::tuple(each.is_avoided, each.last.v, each.failures); };
+  if (list.size() == kStreaksMax) list.erase(std::ranges::min_element(list, {}, worth));
+  return list.emplace_back(Streak{.node = node, .rate = user.after_success.value});
+}
+
+/// A user who would avoid more than a quarter of the nodes has a fault of their own, until a run succeeds.
+void extend_streaks(const WeighedRun& run, std::span<const NodeOfRun> nodes, UserFailures& user, Weighing& result) {
+  const std::size_t avoided_max = std::clamp<std::size_t>(run.cluster_nodes / 4, 1, kStreaksMax / 2);
+  if (user.fails_everywhere || nodes.empty() || nodes.size() > avoided_max) return;
+  for (Streak& each : user.streaks)  // a job that is being debugged goes on failing elsewhere
+    if (each.is_avoided && each.node != nodes.front().name) each.can_confirm = false;
+  for (const NodeOfRun& node : nodes) {
+    Streak& streak = streak_on(user, node.name);
+    if (streak.is_avoided && nodes.size() == 1) result.blamed_node = node.name;
+    streak.last = run.now;
+    streak.can_confirm = streak.can_confirm && nodes.size() == 1;
+    if (is_long_streak(++streak.failures, rate_of(streak.rate))) streak.is_avoided = true;
+  }
+  if (std::cmp_less_equal(std::ranges::count(user.streaks, true, &Streak::is_avoided), avoided_max)) return;
+  user.streaks.clear();
+  user.fails_everywhere = true;
+  result.blamed_node.clear();
+}
+
+void end_streaks(std::span<const NodeOfRun> nodes, UserFailures& user, Weighing& result) {
+  user.fails_everywhere = false;
+  std::erase_if(user.streaks,
+                [&](const Streak& each) { return std::ranges::count(nodes, each.node, &NodeOfRun::name); });
+  for (Streak& each : user.streaks)
+    if (each.is_avoided && std::exchange(each.can_confirm, false)) result.confirmed.push_back(each.node);
+}
+
+}  // namespace
+
+bool is_evidence(const model::Job& job, model::Outcome outcome) {
+  using enum model::Outcome;
+  if (!job.request->req_nodes.empty() || job.cancelled_by != kNoVal32) return false;
+  return outcome == success || outcome == error || outcome == stall || outcome == launch || outcome == node;
+}
+
+Weighing weigh_run(const WeighedRun& run, std::span<NodeOfRun> nodes, UserFailures& user) {
+  Weighing result;
+  const NodeHealth* first = nodes.empty() ? nullptr : nodes.front().health.get();
+  if (run.is_outage && first && run.now - first->last_outage < kOneOutageS) return result;
+  std::erase_if(user.streaks, [&](const Streak& each) { return run.now - each.last >= UserFailures::kAvoidsS; });
+  UserFailures::Rate& rate = user.last_failed ? user.after_failure : user.after_success;
+  double own_share = 0;
+  if (run.has_failed) {
+    own_share = weigh_failure(run, nodes, user.user_id, rate_of(rate.value), result);
+    extend_streaks(run, nodes, user, result);
+  } else {
+    for (NodeOfRun& node : nodes) add_success(node, run.now, nodes.size() > 1);
+    end_streaks(nodes, user, result);
+  }
+  rate.runs = std::min(rate.runs + 1, kRateRunsMax);
+  const double next = rate_of(rate.value) + (own_share - rate_of(rate.value)) / (rate.runs + kGuessRuns);
+  rate.value = static_cast<std::uint32_t>(std::clamp(next, kRateMin, kRateMax) * UserFailures::kAlways);
+  user.last_failed = run.has_failed;
+  return result;
+}
+
+void confirm(NodeHealth& health, std::uint32_t user_id) {
+  const auto known = std::ranges::find(health.evidence, user_id, &Evidence::user_id);
+  if (known != health.evidence.end()) known->odds[0] = stored_odds(kUserOddsMax);
+}
+
+bool has_failed_jobs(const NodeHealth& health, TimeS now) {
+  return has_evidence(&health, now) && odds_without_highest(health) >= kSuspectOdds;
+}
+
+std::string evidence_text(const NodeHealth& health, TimeS now) {
+  if (!has_evidence(&health, now)) return "";
+  std::uint64_t failures = 0;
+  for (const Evidence& each : health.evidence) failures += each.failures;
+  const std::size_t users = health.evidence.size();
+  return fmt::format(
+      "{} run{} of {} user{} failed and {} succeeded in {}", failures, failures == 1 ? "" : "s", users,
+      users == 1 ? "" : "s", health.successes,
+      conf::time_text(static_cast<std::uint32_t>(std::max<std::int64_t>(now - health.first_failure, 1))));
+}
+
+void forget_evidence(NodeHealth& health) {
+  health.evidence.clear();
+  health.successes = 0;
+  if (health.check_failure.empty()) health.is_reported = false;
+}
+
+}  // namespace flurm::recovery

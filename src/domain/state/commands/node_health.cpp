@@ -1,0 +1,302 @@
+// state/commands/node_health.cpp — see state/node_health.hpp; and the command ActOnNodes.
+#include "state/node_health.hpp"
+
+#include <algorithm>
+
+#include "recovery/evidence.hpp"
+#include "recovery/node_policy.hpp"
+#include "recovery/retry.hpp"
+#include "state/commands/handlers.hpp"
+#include "state/edit.hpp"
+
+namespace flurm::state {
+namespace {
+
+using model::Job;
+using model::Node;
+using model::NodeHealth;
+using model::NodeId;
+using model::Outcome;
+using Event = NodeHealth::Event;
+using Stage = NodeHealth::Stage;
+namespace node_flag = model::node_flag;
+
+template <class Change>
+void change_health(Node& node, Change change) {
+  auto health = std::make_shared<NodeHealth>(recovery::health_of(node));
+  change(*health);
+  node.health = std::move(health);
+}
+
+template <class Change>
+void edit_health(ClusterState& state, NodeId id, Change change) {
+  edit_node(state, id, [&](Node& node) { change_health(node, change); });
+}
+
+void add_event(const ClusterState& state, NodeHealth& health, Event::Kind kind, std::string text) {
+  constexpr std::size_t kEventsMax = 12;
+  if (health.events.size() == kEventsMax) health.events.erase(health.events.begin());
+  health.events.push_back({state.now, kind, std::move(text)});
+  ++health.event_count;
+}
+
+void record_event(ClusterState& state, NodeId id, Event::Kind kind, const std::string& text) {
+  edit_health(state, id, [&](NodeHealth& health) { add_event(state, health, kind, text); });
+}
+
+/// A node that is DOWN for its silence gets this reason back when it responds.
+void drain(ClusterState& state, NodeId id, const std::string& reason, Stage stage) {
+  edit_node(state, id, [&](Node& node) {
+    node.flags |= node_flag::drain;
+    set_reason(state, node, node.base == model::NodeBase::down ? node.reason + "; " + reason : reason,
+               state.settings.slurm_user);
+    change_health(node, [&](NodeHealth& health) { health.stage = stage; });
+  });
+}
+
+void undrain(ClusterState& state, NodeId id) {
+  edit_node(state, id, [](Node& node) {
+    node.flags &= ~node_flag::drain;
+    node.reason.resize(node.base == model::NodeBase::down ? std::min(node.reason.find("; "), node.reason.size()) : 0);
+  });
+}
+
+void quarantine(ClusterState& state, NodeId id, std::uint32_t quarantine_max) {
+  const std::string evidence = recovery::suspicion(*state.node(id), state.now);
+  if (evidence.empty() || !recovery::may_quarantine(*state.node(id)) ||
+      recovery::count_quarantined(state.nodes) >= quarantine_max)
+    return;
+  drain(state, id, std::string(recovery::kQuarantineReason) + evidence, Stage::quarantined);
+  record_event(state, id, Event::Kind::quarantine, fmt::format("Quarantined: {}.", evidence));
+}
+
+/// A node that keeps coming back has a fault that the check does not find.
+void end_quarantine(ClusterState& state, NodeId id) {
+  constexpr std::uint8_t kReturnsMax = 2;
+  constexpr std::int64_t kRememberedS = std::int64_t{30} * 24 * 3600;
+  edit_health(state, id, [&](NodeHealth& health) {
+    if (state.now - health.returned_at >= kRememberedS) health.returns = 0;
+    health.stage = health.returns < kReturnsMax ? Stage::in_service : Stage::held;
+    if (health.stage == Stage::held)
+      return add_event(state, health, Event::Kind::quarantine, "Stays in quarantine: it has returned twice already.");
+    ++health.returns;
+    health.returned_at = state.now;
+    add_event(state, health, Event::Kind::resume, "Returned to service, because it passed its check.");
+  });
+  if (state.node(id)->health->stage == Stage::in_service) undrain(state, id);
+}
+
+/// Empty if the check passed. None if something else has ended it.
+std::optional<std::string> check_failure(const Job& job, Outcome outcome) {
+  const std::uint32_t signal = job.exit_code & 0x7f;
+  switch (outcome) {
+    case Outcome::success:
+      return "";
+    case Outcome::error:
+      if (signal == model::kCannotOpenStreams) return "could not open its output file";
+      return signal != 0 ? fmt::format("ended with signal {}", signal)
+                         : fmt::format("exited with code {}", job.exit_code >> 8 & 0xff);
+    case Outcome::memory:
+      return "ran out of memory";
+    case Outcome::launch:
+      return "could not be launched";
+    case Outcome::node:
+      return "ended when the node failed";
+    case Outcome::time:
+      if (job.run_time(job.end_time) >= std::int64_t{job.time_limit} * 60) return "timed out";
+      return std::nullopt;
+    default:
+      return std::nullopt;
+  }
+}
+
+void end_check(ClusterState& state, NodeId id, const Job& job, Outcome outcome) {
+  const auto failure = check_failure(job, outcome);
+  const bool is_quarantined = recovery::is_quarantined(*state.node(id));
+  const std::uint32_t quarantine_max = state.node(id)->health->quarantine_max;
+  edit_health(state, id, [&](NodeHealth& health) {
+    health.check_job = {};
+    if (!failure) {
+      health.check_postponed_at = state.now;
+      return add_event(state, health, Event::Kind::no_check, fmt::format("Check job {} was interrupted.", job.id.v));
+    }
+    health.checked_at = state.now;
+    if (failure->empty() && !health.check_failure.empty()) health.is_reported = false;
+    health.check_failure = failure->empty() ? "" : fmt::format("check job {} {}", job.id.v, *failure);
+    if (failure->empty())
+      return add_event(state, health, Event::Kind::check_passed, fmt::format("Check job {} passed.", job.id.v));
+    if (is_quarantined) health.stage = Stage::held;
+    add_event(state, health, Event::Kind::check_failed,
+              fmt::format("Check job {} {}. Its output is {} on the node.{}", job.id.v, *failure, job.request->std_out,
+                          is_quarantined ? " The node stays in quarantine." : ""));
+  });
+  if (failure && failure->empty() && is_quarantined) end_quarantine(state, id);
+  if (failure && !failure->empty() && !is_quarantined) quarantine(state, id, quarantine_max);
+}
+
+std::string check_output_path(std::string directory, const Node& node) {
+  for (const auto& [pattern, value] : {std::pair{"%n", &node.config.name}, {"%h", &node.config.hostname}})
+    if (const std::size_t at = directory.find(pattern); at != std::string::npos) directory.replace(at, 2, *value);
+  return fmt::format("{}/node-check.{}.out", directory, node.config.name);
+}
+
+SubmitJob check_job(const Node& node, const model::NodeAction& action, const ActOnNodes::Check& check) {
+  SubmitJob job{.partitions = action.partition, .time_limit = check.minutes};
+  model::JobRequest& request = job.request;
+  request.user_id = check.uid;
+  request.group_id = check.gid;
+  request.user_name = check.user;
+  request.name = "node-check";
+  request.command = check.program;
+  request.work_dir = "/";
+  request.std_in = "/dev/null";
+  request.std_out = check_output_path(check.directory, node);
+  request.open_mode = 2;  // truncate
+  request.partition = action.partition;
+  request.req_nodes = node.config.name;
+  request.time_limit = check.minutes;
+  request.num_tasks = request.min_cpus = request.min_nodes = request.max_nodes = 1;
+  request.cpus_per_task = request.pn_min_cpus = 1;
+  request.pn_min_memory = 0;
+  request.shared = job_shared::none;
+  request.requeue = 0;
+  job.payload.script = "#!/bin/sh\nexec \"$FLURM_CHECK_PROGRAM\"\n";
+  job.payload.environment = std::vector<std::string>{
+      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "FLURM_CHECK_PROGRAM=" + check.program,
+      recovery::is_quarantined(node) ? "FLURM_CHECK_REASON=quarantine" : "FLURM_CHECK_REASON=period"};
+  return job;
+}
+
+void start_check(ClusterState& state, const model::NodeAction& action, const ActOnNodes& command) {
+  const auto node = state.nodes.get(action.node);
+  const bool was_drained = recovery::is_draining_for_check(*node);
+  if (!recovery::is_ready_for_check(*node) || !(node->usable() || was_drained || recovery::is_quarantined(*node)))
+    return;
+  if (was_drained) undrain(state, node->id);
+  Reply reply{.code = Errc::requested_node_config_unavailable};
+  if (action.share.cpus != 0) reply = submit_check(state, check_job(*node, action, command.check));
+  const Schedule::Start start{
+      .job = reply.job, .partition = action.partition, .shares = {action.share}, .whole_node = true};
+  if (reply.code == Errc::success && !start_check_job(state, start)) {
+    end_pending(state, reply.job, model::JobBase::cancelled);
+    reply.code = Errc::nodes_busy;
+  }
+  edit_health(state, node->id, [&](NodeHealth& health) {
+    if (reply.code != Errc::success) {
+      health.check_postponed_at = state.now;
+      return add_event(state, health, Event::Kind::no_check,
+                       fmt::format("The check could not start: {}.", errc_text(reply.code)));
+    }
+    health.check_job = reply.job;
+    health.quarantine_max = command.check.quarantines ? command.quarantine_max : 0;
+  });
+}
+
+void report_suspect(ClusterState& state, const model::NodeAction& action) {
+  const std::string evidence = recovery::suspicion(*state.node(action.node), state.now);
+  if (evidence.empty() || state.node(action.node)->health->is_reported) return;
+  edit_health(state, action.node, [&](NodeHealth& health) {
+    health.is_reported = true;
+    add_event(state, health, Event::Kind::suspect,
+              fmt::format("Suspect: {}. Not quarantined: {}.", evidence, action.remark));
+  });
+}
+
+void act_on_node(ClusterState& state, const model::NodeAction& action, const ActOnNodes& command) {
+  using enum model::NodeAction::Kind;
+  const auto node = state.nodes.get(action.node);
+  if (!node || node->removed) return;
+  if (action.kind == report) report_suspect(state, action);
+  if (action.kind == quarantine) state::quarantine(state, node->id, command.quarantine_max);
+  if (action.kind == start_check) state::start_check(state, action, command);
+  if (action.kind == undrain && recovery::is_draining_for_check(*node)) state::undrain(state, node->id);
+  if (action.kind == drain_for_check && node->usable() && !node->asleep()) {
+    drain(state, node->id, std::string(recovery::kCheckReason), Stage::draining_for_check);
+    record_event(state, node->id, Event::Kind::drain, "Drained: its check is due, and the node has had no gap for it.");
+  }
+  if (action.kind == reboot && recovery::is_quarantined(*node) && node->health->stage == Stage::quarantined) {
+    edit_health(state, node->id, [](NodeHealth& health) { health.stage = Stage::rebooted; });
+    record_event(state, node->id, Event::Kind::reboot, "Reboot requested before its check.");
+    apply_to(state, RebootNodes{.nodes = {node->id}, .uid = state.settings.slurm_user});
+  }
+}
+
+/// Returns the node that has probably caused the failure.
+std::string weigh_run(ClusterState& state, const Job& job, Outcome outcome) {
+  const bool names_node = outcome == Outcome::node || outcome == Outcome::launch;
+  const std::string named = names_node ? recovery::suspect_node(job, outcome) : "";
+  if (!recovery::is_evidence(job, outcome)) return named;
+  std::vector<recovery::NodeOfRun> nodes;
+  nodes.reserve(job.allocation->shares.size());
+  for (const model::NodeShare& share : job.allocation->shares)
+    if (const Node* node = state.node(share.node);
+        node && !node->removed && (!names_node || node->config.name == named))
+      nodes.push_back({node->config.name, node->health});
+  const std::uint32_t uid = job.request->user_id;
+  const model::UserFailures* known = state.user_failures.find(uid);
+  model::UserFailures user = known ? *known : model::UserFailures{.user_id = uid};
+  const recovery::Weighing result = recovery::weigh_run(
+      {state.now, outcome != Outcome::success, outcome == Outcome::node, state.nodes.size()}, nodes, user);
+  if (!known || user != *known)
+    state.user_failures.set(uid, std::make_shared<const model::UserFailures>(std::move(user)));
+  for (const recovery::NodeOfRun& each : nodes)
+    if (const Node* node = each.health ? state.node(each.name) : nullptr; node && node->health != each.health)
+      edit_node(state, node->id, [&](Node& changed) { changed.health = each.health; });
+  for (const std::string& name : result.confirmed)
+    if (const Node* node = state.node(name))
+      edit_health(state, node->id, [&](NodeHealth& health) { recovery::confirm(health, uid); });
+  return names_node ? named : result.blamed_node;
+}
+
+void forget_streaks_on(ClusterState& state, const std::string& node) {
+  const auto is_there = [&](const model::UserFailures::Streak& each) { return each.node == node; };
+  PersistentMap(state.user_failures).for_each([&](std::uint64_t uid, const auto& user) {
+    if (std::ranges::none_of(user->streaks, is_there)) return true;
+    auto copy = std::make_shared<model::UserFailures>(*user);
+    std::erase_if(copy->streaks, is_there);
+    state.user_failures.set(uid, std::move(copy));
+    return true;
+  });
+}
+
+}  // namespace
+
+const Node* checked_node(const ClusterState& state, const Job& job) {
+  const Node* node =
+      job.allocation && !job.allocation->shares.empty() ? state.node(job.allocation->shares[0].node) : nullptr;
+  return node && node->health && node->health->check_job == job.id ? node : nullptr;
+}
+
+void account_run(ClusterState& state, JobId id, Outcome outcome) {
+  if (state.format < model::kJudgesNodes) return;
+  const auto job = state.jobs.get(id.v);
+  const Node* checked = checked_node(state, *job);
+  if (!checked) return state.goodput.add_run(*job, outcome, weigh_run(state, *job, outcome));
+  state.goodput.add_check(*job);
+  end_check(state, checked->id, *job, outcome);
+}
+
+void note_undrain(ClusterState& state, Node& node) {
+  change_health(node, [&](NodeHealth& health) {
+    const Stage stage = std::exchange(health.stage, Stage::in_service);
+    if (stage == Stage::draining_for_check) {
+      health.check_postponed_at = state.now;
+      return;
+    }
+    if (stage != Stage::in_service || health.is_reported) {
+      add_event(state, health, Event::Kind::resume, "Resumed. Earlier failures no longer count.");
+      health.returns = 0;
+    }
+    health.check_failure.clear();
+    recovery::forget_evidence(health);
+    if (state.now - health.last_failure < model::UserFailures::kAvoidsS) forget_streaks_on(state, node.config.name);
+  });
+}
+
+Reply apply_to(ClusterState& state, const ActOnNodes& command) {
+  if (!state.node_checks_since && !command.check.program.empty()) state.node_checks_since = state.now;
+  for (const model::NodeAction& action : command.actions) act_on_node(state, action, command);
+  return {};
+}
+
+}  // namespace flurm::state
