@@ -426,6 +426,10 @@ void simulate_command(CLI::App& app, int& status) {
   option("--compare", "FILE", options.compare, "proposed slurm.conf");
   option("--set", "KEY=VALUE", options.settings, "proposed setting, such as BackfillOrder=shortest");
   option("--compare-accounts", "FILE", options.compare_accounts, "proposed changes to accounts or QOS");
+  command->add_flag("--suggest", options.suggests, "try each BackfillOrder on the jobs, and propose the best")
+      ->excludes("--compare", "--set", "--compare-accounts");
+  option("--trials", "N", options.trials, "repeat with slightly different run times, to show the noise")
+      ->check(CLI::Range(1, 100));
   option("--faults", "OPTIONS", options.faults, "inject failures, such as 'nodes=2% fail=30% seed=1'");
   option("--report", "FILE", options.report, "write an HTML report with charts");
   option("--schedule", "FILE", options.schedule, "write each job's start, end and nodes as CSV");

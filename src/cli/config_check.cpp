@@ -2,6 +2,7 @@
 #include "cli/config_check.hpp"
 
 #include <sys/stat.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -94,6 +95,13 @@ void check_recovery_rules(const conf::Config& config, const conf::FlurmConf& own
   const conf::RecoveryPolicy& policy = own.recovery_policy;
   for (const conf::IdleGpuRule& rule : policy.idle_gpus) check_partitions("IdleGpus", rule.partition);
   check_partitions("NodeCheck", policy.node_check.partition);
+  const auto covers_all = [](const conf::IdleGpuRule& rule) { return rule.partition.empty() && rule.qos.empty(); };
+  if (policy.idle_gpus.end() - std::ranges::find_if(policy.idle_gpus, covers_all) > 1)
+    report.warning("IdleGpus", "a line covers all jobs, so the lines after it never apply");
+  const std::string& program = policy.node_check.program;
+  for (const std::string& path : {program, program.substr(0, program.rfind('/')), policy.node_check.output})
+    if (struct stat file{}; stat(path.c_str(), &file) == 0 && (file.st_mode & S_IWOTH) != 0)
+      report.warning("NodeCheck", fmt::format("any user can write to {}, which the check uses as SlurmdUser", path));
   if (policy.node_check.reboots && !conf::reboot_action(config))
     report.warning("NodeCheck", "reboot has no effect without RebootProgram in slurm.conf");
   if (!policy.idle_gpus.empty() && config.job_acct_gather_type == "jobacct_gather/none")
@@ -165,8 +173,11 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
     (void)conf::parse_topology_conf(*text, file, read_conf, out);
   } else if (name == "topology.yaml") {  // it refers to the nodes of slurm.conf
     check_slurm_conf(file.substr(0, file.size() - name.size()) + "slurm.conf", out);
-  } else if (name == "flurm.conf") {
-    if (const auto read = site::load_flurm_conf(file, out)) check_certificate(read->web, "root", {out, file, 0});
+  } else if (name == "flurm.conf" || name == "flurm.extra") {
+    const auto read = site::load_flurm_conf(file, out);
+    if (read) check_certificate(read->web, "root", {out, file, 0});
+    const auto beside = site::load_config(file.substr(0, file.size() - name.size()) + "slurm.conf");
+    if (read && beside && beside->config) check_recovery_rules(*beside->config, *read, {out, file, 0});
   } else if (name.ends_with("slurmdbd.conf")) {
     if (const auto read = conf::parse_slurmdbd_conf(*text, file, read_conf, out)) warn_of_permissions(*read, file, out);
   } else if (name == "helpers.conf") {

@@ -50,6 +50,55 @@ void run_variant(const Variant& variant, std::size_t forecast_interval, Simulati
   if (forecast_interval != 0) report.forecasts.push_back(sampler.accuracy(report.outcomes.back()));
 }
 
+/// The first trial is the one that has run. Each compares the jobs that run in all variants.
+void run_trials(std::size_t count, SimulationReport& report) {
+  const Experiment& experiment = report.experiment;
+  report.trials.resize(experiment.variants.size());
+  for (std::size_t trial = 0; trial < count; ++trial) {
+    const auto jobs = trial == 0 ? experiment.workload.jobs : simulator::perturbed(experiment.workload.jobs, trial);
+    std::vector<simulator::Outcome> outcomes;
+    for (const Variant& variant : std::span(experiment.variants).first(trial == 0 ? 0 : experiment.variants.size())) {
+      const std::string label = fmt::format("trial {} of {}, {}", trial + 1, count, variant.name);
+      ProgressBar bar(label, jobs.size());
+      outcomes.push_back(simulator::replay(variant.state, variant.scenario, jobs, experiment.present,
+                                           {.on_progress = [&](std::size_t done) { bar.show(done); }}));
+    }
+    const simulator::Statistics statistics = simulator::summarize(jobs, trial == 0 ? report.outcomes : outcomes);
+    for (std::size_t i = 0; i < report.trials.size(); ++i) report.trials[i].waits.push_back(statistics.all.waits[i]);
+  }
+}
+
+/// Suggests the order with the shortest mean wait, among those that gain more than the noise and 2 %, and do not make
+/// the longest wait more than half as long again. Only the baseline and the best other one stay in the report.
+void choose_order(SimulationReport& report) {
+  using simulator::Waits;
+  const auto& trials = report.trials;
+  const auto is_better = [&](std::size_t i) {
+    return trials[i].is_clearly_below(trials[0]) &&
+           trials[i].mean_of(&Waits::mean_s) < 0.98 * trials[0].mean_of(&Waits::mean_s) &&
+           trials[i].mean_of(&Waits::max_s) <= 1.5 * trials[0].mean_of(&Waits::max_s);
+  };
+  const auto rank = [&](std::size_t i) { return std::pair(!is_better(i), trials[i].mean_of(&Waits::mean_s)); };
+  const std::size_t best = rank(1) <= rank(2) ? 1 : 2;
+  for (std::size_t i = 0; i < trials.size(); ++i)
+    report.orders.emplace_back(order_name(report.experiment.variants[i]), trials[i]);
+  report.suggested_order = report.orders[is_better(best) ? best : 0].first;
+  const auto drop_other = [&](auto& list) {
+    if (!list.empty()) list.erase(list.begin() + (best == 1 ? 2 : 1));
+  };
+  drop_other(report.experiment.variants);
+  drop_other(report.outcomes);
+  drop_other(report.forecasts);
+  drop_other(report.trials);
+}
+
+std::size_t trial_count(const SimulateOptions& options, const Experiment& experiment) {
+  constexpr std::size_t kUsual = 5, kJobsMax = 30'000;
+  if (options.trials != 0) return options.trials;
+  return options.suggests || (experiment.variants.size() > 1 && experiment.workload.jobs.size() <= kJobsMax) ? kUsual
+                                                                                                             : 1;
+}
+
 /// Fails before a long simulation, and never overwrites an input.
 Result<void> check_outputs(const SimulateOptions& options, const std::string& slurm_conf) {
   std::vector<std::string> in_use{options.jobs, options.reservations, options.compare, slurm_conf};
@@ -73,6 +122,12 @@ Result<void> simulate(const SimulateOptions& options) {
   FLURM_TRY(report.experiment, prepare_experiment(options));
   FLURM_TRY_VOID(check_outputs(options, report.experiment.variants.front().description));
   for (const Variant& variant : report.experiment.variants) run_variant(variant, options.forecasts, report);
+  if (const std::size_t trials = trial_count(options, report.experiment); trials > 1 || options.suggests)
+    run_trials(trials, report);
+  if (options.suggests) choose_order(report);
+  const Variant &first = report.experiment.variants.front(), &last = report.experiment.variants.back();
+  report.changes = simulator::changed_lines(first.lines, last.lines);
+  std::ranges::move(simulator::changed_entities(first.state, last.state), std::back_inserter(report.changes));
   report.statistics = simulator::summarize(report.experiment.workload.jobs, report.outcomes);
   constexpr std::size_t kRowsInTerminal = 12;
   FLURM_TRY_VOID(print_output(options.json ? report_json(report) : as_text(report_sections(report, kRowsInTerminal))));

@@ -14,7 +14,8 @@ struct SimulateOptions {
   std::string config, local_dir, compare;
   std::vector<std::string> accounts, compare_accounts, settings;
   std::string report, schedule;
-  bool json = false;
+  bool json = false, suggests = false;
+  std::size_t trials = 0;  ///< 0: by the number of jobs
   std::size_t forecasts = 0;
 };
 

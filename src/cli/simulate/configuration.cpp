@@ -35,6 +35,11 @@ bool is_of_flurm_conf(const std::string& setting) {
                                    conf::has_option("badnodes,nodecheck,retrydefault,retrymax,shardplacement", name));
 }
 
+std::string as_line(std::string setting) {
+  if (is_of_flurm_conf(setting) && !setting.contains('"')) setting.insert(setting.find('=') + 1, 1, '"') += '"';
+  return setting;
+}
+
 /// In a file, an unknown or unimplemented setting is a warning. Here it would make the comparison meaningless.
 Result<void> check_setting(const std::string& setting, bool is_flurms) {
   Diagnostics problems;
@@ -78,9 +83,10 @@ Result<void> load_companions(const ScenarioFiles& files, const std::string& poli
 
 Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::Notes& warnings) {
   std::string text = files.text, policy_lines;
-  for (std::string setting : files.settings) {
-    const bool is_flurms = is_of_flurm_conf(setting);
-    if (is_flurms && !setting.contains('"')) setting.insert(setting.find('=') + 1, 1, '"') += '"';
+  for (const std::string& given : files.settings) {
+    const bool is_flurms = is_of_flurm_conf(given);
+    const std::string setting = as_line(given);
+    if (conf::lower(setting).starts_with("idlegpus")) return fail(Errc::einval, "--set: IdleGpus is not simulated");
     FLURM_TRY_VOID(check_setting(setting, is_flurms));
     (is_flurms ? policy_lines : text) += "\n" + setting;
   }
@@ -100,6 +106,21 @@ Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::
   if (!loaded.config)
     return fail(Errc::einval, "{}{} has errors:{}", files.path, files.settings.empty() ? "" : " with --set", errors);
   return scenario;
+}
+
+std::vector<conf::Line> scenario_lines(const ScenarioFiles& files) {
+  Diagnostics reported;
+  std::vector<conf::Line> lines = conf::read_lines(files.text, files.path, read_conf, reported).lines;
+  const std::string own = companion_text(files, "flurm.conf", reported).value_or("");
+  for (conf::Line& line : conf::read_lines(own, "flurm.conf", read_conf, reported).lines)
+    if (is_of_flurm_conf(line.pairs.front().key + "=")) lines.push_back(std::move(line));
+  for (const std::string& setting : files.settings)
+    for (conf::Line& line : conf::read_lines(as_line(setting), "--set", read_conf, reported).lines) {
+      std::erase_if(lines,
+                    [&](const auto& old) { return conf::same_word(old.pairs.front().key, line.pairs.front().key); });
+      lines.push_back(std::move(line));
+    }
+  return lines;
 }
 
 Result<LiveCluster> fetch_live_cluster(const std::string& local_dir) {

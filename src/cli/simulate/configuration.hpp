@@ -8,11 +8,14 @@ namespace flurm::cli {
 struct ScenarioFiles {
   std::string path, text;             ///< of slurm.conf
   std::string fallback;               ///< another slurm.conf, beside which missing files such as gres.conf are sought
-  std::vector<std::string> settings;  ///< further lines of slurm.conf, or Backfill keys of flurm.conf
+  std::vector<std::string> settings;  ///< further lines of slurm.conf, or of flurm.conf
 };
 
 /// Adds the configuration's warnings to `warnings`. Errors: einval, with all of its errors.
 Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::Notes& warnings);
+
+/// The lines of slurm.conf, and those of flurm.conf that a simulation uses.
+std::vector<conf::Line> scenario_lines(const ScenarioFiles& files);
 
 struct LiveCluster {
   state::ClusterState state;

@@ -103,6 +103,7 @@ Result<void> load_history(const SimulateOptions& options, const std::string& slu
     FLURM_TRY(variant.state, simulator::idle_cluster(variant.scenario, std::move(books), out.workload.jobs, notes));
     FLURM_TRY_VOID(simulator::add_reservations(variant.state, reservations, notes));
   }
+  simulator::note_extended_limits(out.variants.front().state, out.workload);
   return {};
 }
 
@@ -135,10 +136,27 @@ Result<void> add_faults(const std::string& text, Experiment& out) {
   return {};
 }
 
+Result<std::vector<Variant>> with_other_orders(std::vector<Variant> variants, ScenarioFiles files,
+                                               workload::Notes& warnings) {
+  if (variants.front().scenario.config->schedtype != "sched/backfill")
+    return fail(Errc::einval, "--suggest needs SchedulerType=sched/backfill");
+  for (const std::string_view order : {"priority", "shortest", "predicted"}) {
+    if (order == order_name(variants.front())) continue;
+    files.settings = {fmt::format("BackfillOrder={}", order)};
+    variants.push_back({.name = "proposed",
+                        .description = files.path + ", " + files.settings.front(),
+                        .lines = scenario_lines(files)});
+    FLURM_TRY(variants.back().scenario, load_scenario(files, warnings));
+  }
+  return variants;
+}
+
 Result<std::vector<Variant>> load_variants(const SimulateOptions& options, ScenarioFiles files,
                                            workload::Notes& warnings) {
   std::vector<Variant> variants(1, {.name = "baseline", .description = files.path});
   FLURM_TRY(variants.back().scenario, load_scenario(files, warnings));
+  variants.back().lines = scenario_lines(files);
+  if (options.suggests) return with_other_orders(std::move(variants), std::move(files), warnings);
   if (options.compare.empty() && options.settings.empty() && options.compare_accounts.empty()) return variants;
   if (!options.compare.empty()) {
     files.fallback = std::exchange(files.path, options.compare);
@@ -149,10 +167,16 @@ Result<std::vector<Variant>> load_variants(const SimulateOptions& options, Scena
   for (const auto* changes : {&options.settings, &options.compare_accounts})
     for (const std::string& change : *changes) variants.back().description += ", " + change;
   FLURM_TRY(variants.back().scenario, load_scenario(files, warnings));
+  variants.back().lines = scenario_lines(files);
   return variants;
 }
 
 }  // namespace
+
+std::string_view order_name(const Variant& variant) {
+  const model::BackfillPolicy& policy = variant.scenario.policy;
+  return policy.uses_predictions ? "predicted" : policy.shortest_first ? "shortest" : "priority";
+}
 
 Result<Experiment> prepare_experiment(const SimulateOptions& options) {
   if (options.jobs.empty() && !options.accounting && !options.queue)

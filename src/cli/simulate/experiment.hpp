@@ -1,6 +1,7 @@
 // cli/simulate/experiment.hpp — the jobs and scenarios that the options of `flurm simulate` describe.
 #pragma once
 #include "cli/simulate/command.hpp"
+#include "conf/lines.hpp"
 #include "simulator/scenario.hpp"
 #include "simulator/submitter.hpp"
 
@@ -11,7 +12,11 @@ struct Variant {
   std::string description;
   simulator::Scenario scenario;
   state::ClusterState state;
+  std::vector<conf::Line> lines{};
 };
+
+/// Its BackfillOrder.
+std::string_view order_name(const Variant& variant);
 
 struct Experiment {
   std::string source;

@@ -69,6 +69,59 @@ Section inputs_section(const SimulationReport& report) {
   return out;
 }
 
+Section changes_section(const std::vector<simulator::SettingChange>& changes) {
+  Section out{.title = "Settings that differ", .rows = {{"setting", "baseline", "proposed"}}, .text_columns = 3};
+  const auto shown = [](const std::string& value) { return value.empty() ? "(not set)" : value; };
+  for (const simulator::SettingChange& each : changes)
+    out.rows.push_back({each.scope + (each.scope.empty() || each.key.empty() ? "" : " ") + each.key, shown(each.before),
+                        shown(each.after)});
+  return out;
+}
+
+std::string range_text(const simulator::Trials& trials, double Waits::* figure) {
+  const std::string least = duration_text(trials.least(figure)), most = duration_text(trials.most(figure));
+  return least == most ? least : least + " to " + most;
+}
+
+Section noise_section(const SimulationReport& report) {
+  const auto& trials = report.trials;
+  if (trials.empty() || trials.front().waits.size() == 1) {
+    if (report.outcomes.size() == 1) return {};
+    return {.title = "Noise", .remarks = {"Not measured. Chance can move a mean wait by 20%; add --trials 5 to see."}};
+  }
+  Section out{.title = "Noise", .rows = {{""}, {"mean wait"}, {"longest wait"}}};
+  for (std::size_t i = 0; i < trials.size(); ++i) {
+    out.rows[0].push_back(report.experiment.variants[i].name);
+    out.rows[1].push_back(range_text(trials[i], &Waits::mean_s));
+    out.rows[2].push_back(range_text(trials[i], &Waits::max_s));
+  }
+  out.remarks = {
+      fmt::format("These are the ranges of {} trials, in which run times differ by up to 1%.", trials[0].waits.size())};
+  if (trials.size() > 1)
+    out.remarks.emplace_back(
+        trials[1].is_clearly_below(trials[0])   ? "The proposal's mean wait is shorter in all of them."
+        : trials[0].is_clearly_below(trials[1]) ? "The proposal's mean wait is longer in all of them."
+                                                : "The ranges overlap, so the change may be chance.");
+  return out;
+}
+
+Section suggestion_section(const SimulationReport& report) {
+  if (report.orders.empty()) return {};
+  Section out{.title = "Backfill policies", .rows = {{"BackfillOrder", "mean wait", "change", "longest wait"}}};
+  const auto& [present, baseline] = report.orders.front();
+  for (const auto& [name, trials] : report.orders)
+    out.rows.push_back({fmt::format("{}{}", name, name == present ? " (baseline)" : ""),
+                        range_text(trials, &Waits::mean_s),
+                        change_text(baseline.mean_of(&Waits::mean_s), trials.mean_of(&Waits::mean_s)),
+                        range_text(trials, &Waits::max_s)});
+  out.remarks = {report.suggested_order == present
+                     ? fmt::format("Suggestion: keep BackfillOrder={}. No other policy clearly shortens the mean wait "
+                                   "without making the longest wait much longer.",
+                                   present)
+                     : fmt::format("Suggestion: set BackfillOrder={} in flurm.conf.", report.suggested_order)};
+  return out;
+}
+
 Section summary_section(const simulator::Statistics& statistics) {
   const Group& all = statistics.all;
   const auto& totals = statistics.totals;
@@ -76,9 +129,11 @@ Section summary_section(const simulator::Statistics& statistics) {
   if (totals.size() == 1) out.rows.front().resize(2);
   if (all.jobs != 0) add_waits(out, all.waits);
   add_figure(out, "CPU utilization", all.utilization, percent_text);
-  if (totals.front().gpu_utilization || totals.back().gpu_utilization)
-    add_figure(out, "GPU utilization", totals, percent_text,
-               [](const auto& each) { return each.gpu_utilization.value_or(0); });
+  if (has_gpus(statistics)) {
+    add_figure(out, "GPU utilization", all.gpu_utilization, percent_text);
+    add_figure(out, "GPUs idle while jobs wait", totals, percent_text,
+               &simulator::ScenarioTotals::gpus_idle_while_wanted);
+  }
   if (totals.front().preempted + totals.back().preempted != 0)
     add_figure(out, "jobs preempted", totals, integer_text, &simulator::ScenarioTotals::preempted);
   add_figure(out, "jobs not run", all.not_run, integer_text);
@@ -108,10 +163,12 @@ Section incomplete_section(const SimulationReport& report) {
   return out;
 }
 
-Section groups_section(std::string title, std::string_view by, const std::vector<Group>& groups, std::size_t rows_max) {
+Section groups_section(std::string title, std::string_view by, const std::vector<Group>& groups, std::size_t rows_max,
+                       bool shows_gpus) {
   Section out{.title = std::move(title),
-              .rows = {{std::string(by), "jobs", "mean wait", "longest wait", "slowdown",
+              .rows = {{by == "gpus" ? "GPUs" : std::string(by), "jobs", "mean wait", "longest wait", "slowdown",
                         by == "partition" ? "CPU utilization" : "share of CPUs", "not run"}}};
+  if (shows_gpus) out.rows[0].insert(out.rows[0].end() - 1, by == "partition" ? "GPU utilization" : "share of GPUs");
   for (const Group& group : std::span(groups).first(std::min(groups.size(), rows_max))) {
     const auto waits = [&](Format format, double Waits::* figure) {
       return group.jobs == 0 ? "-" : transition(group.waits, format, figure);
@@ -120,6 +177,7 @@ Section groups_section(std::string title, std::string_view by, const std::vector
                         waits(duration_text, &Waits::mean_s), waits(duration_text, &Waits::max_s),
                         waits(decimal_text, &Waits::slowdown), transition(group.utilization, percent_text),
                         transition(group.not_run, integer_text)});
+    if (shows_gpus) out.rows.back().insert(out.rows.back().end() - 1, transition(group.gpu_utilization, percent_text));
   }
   if (groups.size() > rows_max)
     out.remarks.push_back(fmt::format("{} more; --json lists all.", groups.size() - rows_max));
@@ -162,13 +220,15 @@ Section faults_section(const SimulationReport& report) {
     add_count("bad nodes", &simulator::NodeOutcome::bad);
     add_count("quarantines of bad nodes", &simulator::NodeOutcome::right_quarantines);
     add_count("quarantines of sound nodes", &simulator::NodeOutcome::wrong_quarantines);
-    add_count("reports of bad nodes", &simulator::NodeOutcome::right_reports);
-    add_count("reports of sound nodes", &simulator::NodeOutcome::wrong_reports);
+    add_count("bad nodes only reported", &simulator::NodeOutcome::right_reports);
+    add_count("sound nodes only reported", &simulator::NodeOutcome::wrong_reports);
   }
   if (all.front().nodes.checks + all.back().nodes.checks != 0) {
     add_count("node checks", &simulator::NodeOutcome::checks);
     add_figure(out, "longest time between checks", all, duration_text,
                [](const auto& each) { return each.nodes.longest_unchecked_s; });
+    for (std::size_t i = 0; i < all.size(); ++i)
+      if (all[i].nodes.checks == 0) out.rows.back()[i + 1] = "-";
   }
   return out;
 }
@@ -205,14 +265,20 @@ Section skipped_section(const workload::Tallies& skipped) {
 }  // namespace
 
 std::vector<Section> report_sections(const SimulationReport& report, std::size_t rows_max) {
-  std::vector<Section> out = {inputs_section(report), summary_section(report.statistics), incomplete_section(report),
+  const bool gpus = has_gpus(report.statistics);
+  std::vector<Section> out = {inputs_section(report),     changes_section(report.changes),
+                              suggestion_section(report), summary_section(report.statistics),
+                              noise_section(report),      incomplete_section(report),
                               faults_section(report)};
   for (const auto& [by, groups] : report.statistics.breakdowns) {
     if (by == "user") {
-      out.push_back(groups_section("Users who gain most", by, most_affected(groups, -1), rows_max / 2));
-      out.push_back(groups_section("Users who lose most", by, most_affected(groups, 1), rows_max / 2));
+      out.push_back(groups_section("Users who gain most", by, most_affected(groups, -1), rows_max / 2, gpus));
+      out.push_back(groups_section("Users who lose most", by, most_affected(groups, 1), rows_max / 2, gpus));
     } else if (groups.size() > 1) {
-      out.push_back(groups_section(fmt::format("By {}", by == "qos" ? "QOS" : by), by, groups, rows_max));
+      out.push_back(groups_section(fmt::format("By {}", by == "qos"    ? "QOS"
+                                                        : by == "gpus" ? "GPU count"
+                                                                       : by),
+                                   by, groups, rows_max, gpus));
     }
   }
   out.push_back(fidelity_section(report.statistics.fidelity));

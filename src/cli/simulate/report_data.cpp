@@ -13,6 +13,12 @@ json json_of(const simulator::Waits& waits) {
           {"p99_wait_s", waits.p99_s},   {"max_wait_s", waits.max_s},       {"slowdown", waits.slowdown}};
 }
 
+json json_of(const simulator::Trials& trials) {
+  json out = json::array();
+  for (const simulator::Waits& each : trials.waits) out.push_back(json_of(each));
+  return out;
+}
+
 json json_of(const workload::Tallies& tallies) {
   json out = json::array();
   for (const auto& [reason, tally] : tallies)
@@ -28,11 +34,12 @@ json json_of(const simulator::ForecastAccuracy& accuracy) {
           {"late_share", accuracy.late_share}};
 }
 
-json json_of(const simulator::Group& group, const std::vector<Variant>& variants) {
+json json_of(const simulator::Group& group, const std::vector<Variant>& variants, bool has_gpus) {
   json out = {{"name", group.name}, {"jobs", group.jobs}, {"earlier", group.earlier}, {"later", group.later}};
   for (std::size_t i = 0; i < variants.size(); ++i) {
     json& figures = out[variants[i].name] = json_of(group.waits[i]);
     figures["utilization"] = group.utilization[i];
+    if (has_gpus) figures["gpu_utilization"] = group.gpu_utilization[i];
     figures["not_run"] = group.not_run[i];
   }
   return out;
@@ -61,7 +68,10 @@ json variant_json(const SimulationReport& report, std::size_t i) {
               {"rejected", json_of(totals.rejected)},
               {"never_started", json_of(totals.never_started)},
               {"cut_short", json_of(totals.cut_short)}};
-  if (totals.gpu_utilization) out["gpu_utilization"] = *totals.gpu_utilization;
+  if (totals.gpu_utilization)
+    out.update(
+        {{"gpu_utilization", *totals.gpu_utilization}, {"gpus_idle_while_wanted", totals.gpus_idle_while_wanted}});
+  if (!report.trials.empty()) out["trials"] = json_of(report.trials[i]);
   if (report.experiment.variants[i].scenario.faults) out["faults"] = faults_json(report.outcomes[i]);
   if (const simulator::NodeOutcome& nodes = report.outcomes[i].nodes; nodes.checks != 0)
     out["node_checks"] = {{"count", nodes.checks}, {"longest_interval_s", nodes.longest_unchecked_s}};
@@ -83,7 +93,7 @@ std::string csv_field(const std::string& text) {
 std::string report_json(const SimulationReport& report) {
   const simulator::Statistics& statistics = report.statistics;
   const Experiment& experiment = report.experiment;
-  json out = json_of(statistics.all, experiment.variants);
+  json out = json_of(statistics.all, experiment.variants, false);
   out.erase("name");
   out.update({{"jobs_read", experiment.workload.jobs.size()},
               {"begin", statistics.begin.v},
@@ -94,7 +104,12 @@ std::string report_json(const SimulationReport& report) {
     out[experiment.variants[i].name].update(variant_json(report, i));
   for (const auto& [by, groups] : statistics.breakdowns)
     for (const simulator::Group& group : groups)
-      out[fmt::format("by_{}", by)].push_back(json_of(group, experiment.variants));
+      out[fmt::format("by_{}", by)].push_back(json_of(group, experiment.variants, has_gpus(statistics)));
+  for (const simulator::SettingChange& each : report.changes)
+    out["changes"].push_back(
+        {{"scope", each.scope}, {"key", each.key}, {"before", each.before}, {"after", each.after}});
+  for (const auto& [name, trials] : report.orders) out["orders"][std::string(name)] = json_of(trials);
+  if (!report.orders.empty()) out["suggested_order"] = report.suggested_order;
   if (const simulator::Fidelity& fidelity = statistics.fidelity; fidelity.jobs != 0)
     out["accuracy"] = {{"jobs", fidelity.jobs},
                        {"recorded", json_of(fidelity.recorded)},

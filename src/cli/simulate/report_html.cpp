@@ -77,7 +77,17 @@ std::vector<Chart> charts_of(const SimulationReport& report) {
       waits.series[i].values.push_back(static_cast<double>(jobs));
     for (const simulator::Group& group : groups) sizes.series[i].values.push_back(group.waits[i].mean_s / 60);
   }
-  return {waits, sizes, utilization, pending};
+  if (!has_gpus(statistics)) return {waits, sizes, utilization, pending};
+  Chart gpus{.title = "GPU utilization (%)", .labels = utilization.labels};
+  Chart counts{.title = "Mean wait (minutes) by GPU count", .has_bars = true};
+  const auto& by_gpus = std::ranges::find(statistics.breakdowns, "gpus", &simulator::Breakdown::by)->groups;
+  for (const simulator::Group& group : by_gpus) counts.labels.push_back(group.name.substr(0, group.name.find(' ')));
+  for (std::size_t i = 0; i < report.outcomes.size(); ++i) {
+    for (Chart* chart : {&gpus, &counts}) chart->series.push_back({.name = report.experiment.variants[i].name});
+    for (const double share : statistics.totals[i].gpus_allocated) gpus.series[i].values.push_back(100 * share);
+    for (const simulator::Group& group : by_gpus) counts.series[i].values.push_back(group.waits[i].mean_s / 60);
+  }
+  return {waits, pending, sizes, counts, utilization, gpus};
 }
 
 }  // namespace
@@ -85,10 +95,12 @@ std::vector<Chart> charts_of(const SimulationReport& report) {
 std::string report_html(const SimulationReport& report) {
   constexpr std::size_t kRowsMax = 30;
   const std::vector<Section> sections = report_sections(report, kRowsMax);
-  std::string out = fmt::format("{}{}{}<div class=grid>\n", kReportHead, as_html(sections[0]), as_html(sections[1]));
+  std::string out(kReportHead);
+  for (const Section& section : std::span(sections).first(kLeadingSections)) out += as_html(section);
+  out += "<div class=grid>\n";
   for (const Chart& chart : charts_of(report)) out += as_html(chart);
   out += "</div>\n";
-  for (const Section& section : std::span(sections).subspan(2)) out += as_html(section);
+  for (const Section& section : std::span(sections).subspan(kLeadingSections)) out += as_html(section);
   return out + "</html>\n";
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/debug_flags.hpp"
 #include "conf/lines.hpp"
+#include "config_loader/files.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/communication.hpp"
 #include "exec/plugstack.hpp"
@@ -691,9 +692,17 @@ io::Task<> Core::configure_again() {
 
 io::Task<Result<void>> Core::reread(bool checks_books) {
   Result<LoadedConfig> loaded;
-  auto loading = io::access_file(loop_, "slurm.conf", [&] { loaded = load_config(controller_.config_file); });
+  Result<conf::FlurmConf> own;
+  auto loading = io::access_file(loop_, "slurm.conf", [&] {
+    loaded = load_config(controller_.config_file);
+    std::vector<conf::Diagnostic> shown_at_start;
+    own = site::load_flurm_conf(std::filesystem::path(controller_.config_file).replace_filename("flurm.conf"), shown_at_start);
+  });
   co_await loading;
   if (!loaded) co_return std::unexpected(loaded.error());
+  if (own && (own->backfill != flurm_conf_.backfill || own->retry_rules != flurm_conf_.retry_rules ||
+              own->recovery_policy != flurm_conf_.recovery_policy))
+    log(Level::warn, "ctld.restart_needed", {{"settings", "the policies in flurm.conf"}});
   log_diagnostics(loaded->diagnostics);
   if (!loaded->config)
     co_return fail(Errc::einval, "slurm.conf has errors; the previous configuration remains in effect");

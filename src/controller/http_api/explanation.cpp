@@ -239,7 +239,8 @@ class Explainer {
   Json start(const sched::Explanation& found) {
     const bool is_known = found.forecast && !found.is_guessed;
     const bool is_slurms = state_.migration.beside_slurm();
-    const bool is_firm = !is_slurms && is_known && found.ahead == 0 && found.forecast->is_reserved;
+    const bool is_firm =
+        !is_slurms && is_known && found.ahead == 0 && found.forecast->is_reserved && !found.forecast->is_predicted;
     const std::string when =
         is_known ? fmt::format("{} on {}.", moment(found.forecast->start), found.forecast->nodes) : "";
     const auto only_waits = [](const sched::Obstacle& each) {
@@ -253,6 +254,8 @@ class Explainer {
             ? "Never. Cancel the job, or change its Dependency with scontrol update."
         : is_firm
             ? "Firm: earlier if running jobs finish early, later only if a node fails or a higher-priority job arrives."
+        : is_known && found.forecast->is_predicted ? "Estimate, not firm: this cluster plans with predicted run times, "
+                                                     "and jobs that run longer delay this one."
         : is_known ? "Estimate: assumes that the jobs ahead use their full time limits. Other jobs may still overtake "
                      "this one."
         : found.forecast                                   ? "Unknown: waiting for a job that has no time limit."

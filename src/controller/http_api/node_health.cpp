@@ -36,7 +36,8 @@ std::string next_in_quarantine(const model::Node& node, const conf::NodeCheckRul
   if (is_covered && rule.mode == PolicyMode::act && health.stage != model::NodeHealth::Stage::held &&
       (!has_failed || rule.reboots))
     return "It is checked when it is idle, and returns if it passes.";
-  return fmt::format("After a repair: scontrol update NodeName={} State=RESUME", node.config.name);
+  return fmt::format("It waits for an administrator. After a repair: scontrol update NodeName={} State=RESUME",
+                     node.config.name);
 }
 
 NodeStatus status_of_node(const model::Node& node, const conf::RecoveryPolicy& policy, const recovery::NodeView& view,
@@ -48,7 +49,10 @@ NodeStatus status_of_node(const model::Node& node, const conf::RecoveryPolicy& p
     return {"quarantined", fmt::format("{}. {}", node.reason, next_in_quarantine(node, rule, is_covered))};
   const PolicyMode mode = health.check_failure.empty() ? policy.bad_nodes.mode : rule.mode;
   if (const std::string why = recovery::suspicion(node, view.now); !why.empty() && mode != PolicyMode::off)
-    return {"suspect", fmt::format("Suspect: {}.", why)};
+    return {"suspect", fmt::format("Suspect: {}. Not quarantined: {}.", why,
+                                   !recovery::may_quarantine(node) ? "it is out of service for another reason"
+                                   : mode == PolicyMode::report    ? "the policy is in mode report"
+                                                                   : "the max of BadNodes is reached")};
   if (health.check_job.v != 0) return {"checking", fmt::format("Check job {} is running.", health.check_job.v)};
   if (recovery::is_draining_for_check(node)) return {"draining", "Its check starts when its jobs have ended."};
   if (avoiding != 0) return {"avoided", fmt::format("The runs of {} keep failing here.", count_text(avoiding, "user"))};
@@ -78,10 +82,11 @@ void add_node_health(Report& report, const State& state, const conf::RecoveryPol
   std::string text = "\nHealth\n  " + printable(status.text) + "\n";
   if (!evidence.empty() && status.word != "suspect" && status.word != "quarantined")
     text += fmt::format("  Too little evidence for a quarantine: {}.\n", evidence);
-  if (recovery::check_partition(policy.node_check, view, node.id))
-    text += fmt::format("  Last check: {}. The next is due by {}.\n",
-                        health.checked_at ? local_time_text(health.checked_at) : "never",
-                        local_time_text(recovery::check_deadline(policy.node_check, view, node)));
+  if (recovery::check_partition(policy.node_check, view, node.id)) {
+    const std::string deadline = local_time_text(recovery::check_deadline(policy.node_check, view, node));
+    text += fmt::format("  Last check: {}.{}\n", health.checked_at ? local_time_text(health.checked_at) : "never",
+                        node.usable() ? " Deadline of the next: " + deadline + "." : "");
+  }
   Json events = Json::list();
   for (const model::NodeHealth::Event& event : health.events) {
     events.add(

@@ -83,9 +83,10 @@ Result<void> power_save_time(std::string_view value, FlurmConf& out) {
 }
 
 Result<void> backfill_order(std::string_view value, FlurmConf& out) {
-  out.backfill.shortest_first = same_word(value, "shortest");
+  out.backfill.uses_predictions = same_word(value, "predicted");
+  out.backfill.shortest_first = out.backfill.uses_predictions || same_word(value, "shortest");
   if (out.backfill.shortest_first || same_word(value, "priority")) return {};
-  return fail(Errc::einval, "'{}' is not allowed; allowed: priority, shortest", value);
+  return fail(Errc::einval, "'{}' is not allowed; allowed: priority, shortest, predicted", value);
 }
 
 template <std::uint32_t model::BackfillPolicy::* seconds>
@@ -121,6 +122,12 @@ Result<std::string> one_word_of(std::string_view allowed, std::string_view value
   for (const std::string_view word : split_list(allowed, ", "))
     if (same_word(word, value)) return std::string(word);
   return fail(Errc::einval, "'{}' is not allowed; allowed: {}", value, allowed);
+}
+
+Result<void> shard_placement(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(const std::string word, one_word_of("first, pack", value));
+  out.backfill.packs_shards = word == "pack";
+  return {};
 }
 
 Result<void> lua_version(std::string_view value, FlurmConf& out) {
@@ -219,6 +226,7 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "BackfillOrder", .custom = backfill_order}, {}},
       {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s>}, {}},
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}},
+      {{.name = "ShardPlacement", .custom = shard_placement}, {}},
       {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}},
       {{.name = "RetryMax", .custom = retry_rule<parse_retry_maximum, &RetryRules::maxima>}, {}},
       {{.name = "BadNodes", .custom = bad_nodes}, {}},
@@ -286,7 +294,7 @@ void apply_flurm_key(const Key<FlurmConf>& key, std::string_view name, std::stri
 
 void read_line(const Line& line, const Report& report, FlurmConf& conf) {
   const auto& [name, value] = line.pairs[0];
-  if (line.pairs.size() > 1) report.error(name, fmt::format("'{}' does not belong on this line", line.pairs[1].key));
+  if (line.pairs.size() > 1) report.error(name, fmt::format("'{}' does not belong on this line; a value with spaces needs quotes", line.pairs[1].key));
   if (same_word(name, "ScheduleInterval"))
     return report.error(name, "is not a valid key; the scheduler runs after every change");
   for (const Elsewhere& other : kElsewhere)
@@ -309,6 +317,11 @@ Result<FlurmConf> parse_flurm_conf(std::string_view text, const std::string& fil
   const std::vector<Line> lines = read_lines(text, file, include, out).lines;
   for (const Line& line : lines) read_line(line, {out, line.file, line.number}, conf);
   check_support("flurm.conf", lines, out);
+  for (const char* key : {"BadNodes", "NodeCheck"}) {
+    const auto has_key = [&](const Line& line) { return same_word(line.pairs[0].key, key); };
+    if (const auto first = std::ranges::find_if(lines, has_key); std::ranges::count_if(lines, has_key) > 1)
+      Report{out, first->file, first->number}.warning(key, "is set more than once; only the last line counts");
+  }
   for (const FlurmKey& one : flurm_keys()) {
     const std::string name = variable_name(one);
     auto it = environment.find(name);

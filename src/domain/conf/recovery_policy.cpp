@@ -28,6 +28,10 @@ Result<std::uint32_t> parse_policy_time(std::string_view text) {
   return seconds;
 }
 
+Result<std::uint32_t> parse_time_or_never(std::string_view text) {
+  return same_word(text, "never") ? 0 : parse_policy_time(text);
+}
+
 /// False for the first word, and true for the second.
 auto either(std::string_view no, std::string_view yes) {
   return [words = std::array{Word{no, 0}, Word{yes, 1}}](std::string_view text) { return parse_word(text, words); };
@@ -91,7 +95,7 @@ Result<IdleGpuRule> parse_idle_gpus(std::string_view text) {
   FLURM_TRY_VOID(read_policy_options(
       text, {policy_option("mode", rule.mode, parse_policy_mode), policy_option("partition", rule.partition, as_it_is),
              policy_option("qos", rule.qos, as_it_is), policy_option("warn", rule.warn_s, parse_policy_time),
-             policy_option("end", rule.end_s, parse_policy_time),
+             policy_option("end", rule.end_s, parse_time_or_never),
              policy_option("action", rule.requeues, either("cancel", "requeue")),
              policy_option("gpus", rule.any_gpu, either("all", "any"))}));
   rule.qos = lower(rule.qos);

@@ -240,6 +240,7 @@ void progress_fields(codec::Archive& ar, Job& j) {
   ar("fed", codec::present_bool(j.fed), codec::since(15));
   ar("outcome", j.outcome, codec::since(kRecoversJobs));
   ar("recovery", codec::present_bool(j.recovery), codec::since(kRecoversJobs));
+  ar("predicted_s", j.predicted_s, codec::since(kJudgesNodes));
   ar("gpu_percent", j.used.gpu_percent, codec::since(kJudgesNodes));
   ar("gpu_memory_bytes", j.used.gpu_memory_bytes, codec::since(kJudgesNodes));
 }

@@ -240,6 +240,7 @@ struct Job {
 
   StartedBy started_by = StartedBy::unknown;  // of this run
   std::uint32_t next_step_node = 0;  // from where on the next step takes nodes, among those of the allocation by rank
+  std::uint32_t predicted_s = 0;              // of this run, at its start (model/run_history.hpp)
   Outcome outcome = Outcome::none;            // of this run
   bool epilog_failed = false;                 // of this run, on a node; known of jobs with --requeue=expedite
   std::vector<PriorityReached> priority_reached;

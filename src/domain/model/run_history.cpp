@@ -1,7 +1,10 @@
 // model/run_history.cpp — see run_history.hpp.
 #include "model/run_history.hpp"
 
+#include <algorithm>
 #include <cmath>
+#include <utility>
+
 #include "codec/archive.hpp"
 
 namespace flurm::model {
@@ -9,6 +12,13 @@ namespace flurm::model {
 void RunHistory::add(Run run) {
   if (runs.size() >= kLength) runs.pop_back();
   runs.insert(runs.begin(), run);
+}
+
+void RunHistory::add_coverage(std::uint64_t cpus, std::uint32_t seconds, std::uint32_t predicted_s, TimeS now) {
+  const auto present = static_cast<std::uint32_t>(now.v / (std::int64_t{7} * 24 * 3600));
+  const std::uint32_t halvings = std::min(present - std::min(present, std::exchange(week, present)), 4U);
+  used_cpu_s = (used_cpu_s >> halvings) + cpus * seconds;
+  predicted_cpu_s = (predicted_cpu_s >> halvings) + cpus * std::min(seconds, predicted_s);
 }
 
 std::optional<std::int64_t> RunHistory::predict_s(std::uint32_t time_limit) const {
@@ -34,6 +44,9 @@ void fields(codec::Archive& ar, RunHistory::Run& run) {
 void fields(codec::Archive& ar, RunHistory& history) {
   ar("user_id", history.user_id);
   ar("runs", history.runs);
+  ar("used_cpu_s", history.used_cpu_s, codec::since(kJudgesNodes));
+  ar("predicted_cpu_s", history.predicted_cpu_s, codec::since(kJudgesNodes));
+  ar("week", history.week, codec::since(kJudgesNodes));
 }
 
 }  // namespace flurm::model

@@ -85,7 +85,8 @@ std::vector<Word> exempt_cores(const View& view, const Inventory& inventory, Tim
 }  // namespace
 
 Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer,
-           const Limits& limits, TimeS now, AssocLimits assoc_limits, std::optional<Preemption> preemption)
+           const Limits& limits, TimeS now, AssocLimits assoc_limits, std::optional<Preemption> preemption,
+           KeptPlan& kept_plan)
     : view_(view),
       inventory_(inventory),
       queue_(queue),
@@ -104,9 +105,12 @@ Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Que
       stopped_(cluster_.partitions().size()),
       careful_(cluster_.partitions().size()),
       full_(inventory.reservations().size()),
-      answers_(queue.jobs().size()) {
+      answers_(queue.jobs().size()),
+      kept_plan_(kept_plan),
+      firm_nodes_(cluster_.size()) {
   licenses_.take(assoc_limits_.license_deficits());
   placer_.watch(usage_);
+  placer_.pack_shards(limits.policy.packs_shards);
   if (limits.powered_nodes_max != kInfinite32 && view.settings.power.enabled) {
     powered_ = Bitmap(cluster_.size());
     for (NodeIndex index = 0; index < cluster_.size(); ++index)
@@ -250,6 +254,7 @@ std::int64_t Pass::planned_s(const QueueEntry& entry) {
   const model::Job& job = job_of(entry);
   const std::int64_t hard_s = duration_s(job.time_limit, &partition_of(entry));
   if (limits_.by_predictions) return predicted_s(job, hard_s);
+  if (is_predicted(entry)) return corrected_s(job, hard_s);
   // Reservations go by the hard limit.
   const bool soft = inventory_.settings().time_min_as_soft_limit && job.request->time_min != 0 &&
                     access_for(entry, *entry.shape).key == 0;
@@ -259,6 +264,23 @@ std::int64_t Pass::planned_s(const QueueEntry& entry) {
 std::int64_t Pass::predicted_s(const model::Job& job, std::int64_t limit_s) const {
   const model::RunHistory* history = view_.run_history.find(job.request->user_id);
   return history ? std::clamp<std::int64_t>(history->predict_s(job.time_limit).value_or(limit_s), 1, limit_s) : limit_s;
+}
+
+std::int64_t Pass::corrected_s(const model::Job& job, std::int64_t limit_s) const {
+  const model::RunHistory* own = view_.run_history.find(job.request->user_id);
+  const model::RunHistory* all = view_.run_history.find(model::RunHistory::kAllUsers);
+  constexpr double kTolerance = 2;  // honest users differ, too
+  constexpr double kGrossRatio = 8;  // beyond it, the time limit is a better guess than any multiple of a short run
+  const double ratio = own && all ? all->coverage() / own->coverage() : 1;
+  const double seconds = std::max(std::max(ratio / kTolerance, 1.0) * static_cast<double>(predicted_s(job, limit_s)),
+                                  (1 - kGrossRatio / std::max(ratio, kGrossRatio)) * static_cast<double>(limit_s));
+  return static_cast<std::int64_t>(std::min(seconds, static_cast<double>(limit_s)));
+}
+
+/// Reservations and planned licenses go by the time limit.
+bool Pass::is_predicted(const QueueEntry& entry) {
+  return limits_.policy.uses_predictions && !cluster_.partitions()[entry.partition].nodes.intersects(firm_nodes_) &&
+         !plans_licenses(entry) && access_for(entry, *entry.shape).key == 0;
 }
 
 const Shape& Pass::shape_of(const QueueEntry& entry) {
@@ -585,10 +607,11 @@ std::string Pass::unavailable_nodes(const Shape& shape) const {
   return "ReqNodeNotAvail, UnavailableNodes:" + cluster_.hostlist(nodes);
 }
 
-Forecast Pass::forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) const {
+Forecast Pass::forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) {
   Forecast forecast{.start = start, .nodes = {}, .partition = partition_of(entry).name, .cpus = 0, .preempted = {}};
-  for (const Share& share : holding.shares) forecast.cpus += share.cpus;
   if (!limits_.report_starts) return forecast;
+  for (const Share& share : holding.shares) forecast.cpus += share.cpus;
+  forecast.is_predicted = limits_.policy.uses_predictions && !cluster_.partitions()[entry.partition].nodes.subset_of(firm_nodes_);
   if (holding.shares.size() == 1) {
     forecast.nodes = cluster_.node(holding.shares.front().node).name;
     return forecast;

@@ -27,7 +27,8 @@ class Pass {
  public:
   /// All must outlive the pass. `usage`: as the inventory's; the pass adds what it starts.
   Pass(const View& view, const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer,
-       const Limits& limits, TimeS now, AssocLimits assoc_limits, std::optional<Preemption> preemption);
+       const Limits& limits, TimeS now, AssocLimits assoc_limits, std::optional<Preemption> preemption,
+       KeptPlan& kept_plan);
   Plan run();
   /// After run(): when and where a waiting job is planned to run, if it is.
   std::optional<Forecast> forecast(JobId job) const;
@@ -149,12 +150,17 @@ class Pass {
   std::int64_t planned_s(const QueueEntry& entry);
   /// From its user's recent jobs; at most `limit_s`.
   std::int64_t predicted_s(const model::Job& job, std::int64_t limit_s) const;
+  /// The same, and longer for a user whose runs have outlasted their predictions more than those of all users.
+  std::int64_t corrected_s(const model::Job& job, std::int64_t limit_s) const;
+  /// BackfillOrder=predicted applies to it.
+  bool is_predicted(const QueueEntry& entry);
   std::int64_t waited_s(const QueueEntry& entry) const { return now_ - queue_.jobs()[entry.job].eligible; }
   /// What it asks for, or once it has waited for few switches, the same over any number of them; on as many nodes as
   /// limits of accounting allow.
   const Shape& shape_of(const QueueEntry& entry);
   Claim claim_of(const QueueEntry& entry, const Shape& shape) const {
-    return {.own = entry.reservation, .shape = &shape, .request = job_of(entry).request.get()};
+    return {.own = entry.reservation, .shape = &shape, .request = job_of(entry).request.get(),
+            .job = &shape == entry.shape && !entry.component ? entry.id : JobId{}};
   }
   /// `minutes`: its time limit, where that is lower than what it asks for.
   void start(const QueueEntry& entry, std::uint32_t task, Holding holding, std::uint32_t minutes = kNoVal32);
@@ -179,19 +185,19 @@ class Pass {
   void backfill();
   void answer_planned(std::uint32_t job, Forecast forecast);
   Spent plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance allowance);
-  /// The earliest slot that also has the job's licenses. `duration_s` grows if nodes have to reboot.
-  std::optional<Backfill::Slot> best_slot(const QueueEntry& entry, Backfill& slots, std::int64_t& duration_s,
-                                          bool now_only);
+  /// The earliest slot that also has the job's licenses. The duration grows if nodes have to reboot.
+  std::optional<Backfill::Slot> best_slot(const QueueEntry& entry, Backfill& slots, Backfill::Search& search);
   std::optional<Backfill::Slot> find_slot(const QueueEntry& entry, const Claim& claim, Backfill& slots,
-                                          std::int64_t duration_s, bool now_only, TimeS from);
+                                          Backfill::Search search);
   /// Returns whether resources were reserved for a later start.
   bool take_slot(const QueueEntry& entry, Backfill& slots, const Backfill::Slot& slot, std::int64_t duration_s);
   bool may_preempt(const QueueEntry& entry) {
     return preemption_ && ways_left_ > 0 && preemption_->may_help(entry, job_of(entry));
   }
   /// --time-min: a place that the job can have now, and for how many minutes at most without delaying anybody.
-  std::optional<std::pair<Backfill::Slot, std::uint32_t>> shorter(const QueueEntry& entry, Backfill& slots);
-  Forecast forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) const;
+  std::optional<std::pair<Backfill::Slot, std::uint32_t>> shorter(const QueueEntry& entry, Backfill& slots,
+                                                                  bool is_out_of_turn = false);
+  Forecast forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding);
 
   void answer(std::uint32_t job, model::JobReason reason, std::string text = {});
   /// The same for one that a limit of accounting keeps waiting.
@@ -254,6 +260,9 @@ class Pass {
   std::vector<std::uint32_t> answered_;
   std::vector<std::string> texts_;
   std::vector<Forecast> planned_;
+  std::vector<std::pair<std::size_t, std::size_t>> unnamed_;  // of planned_, with their numbers in Backfill::booked()
+  KeptPlan& kept_plan_;
+  Bitmap firm_nodes_;  // with BackfillOrder=predicted: those of partitions that are planned by time limits for now
   bool focus_is_excluded_ = false;  // from backfill, by a bf_max_job_* option
   Plan plan_;
 };

@@ -18,25 +18,24 @@ void Pass::answer_planned(std::uint32_t job, Forecast forecast) {
 }
 
 std::optional<Backfill::Slot> Pass::find_slot(const QueueEntry& entry, const Claim& claim, Backfill& slots,
-                                              std::int64_t duration_s, bool now_only, TimeS from) {
+                                              Backfill::Search search) {
   const bool has_them = has_licenses(entry);
-  if (!plans_licenses(entry) || now_only)
-    return has_them ? slots.find(claim, duration_s, now_only, from) : std::nullopt;
+  if (!plans_licenses(entry) || search.now_only) return has_them ? slots.find(claim, search) : std::nullopt;
+  TimeS& from = search.earliest = std::max(search.earliest, now_);
   constexpr int kRoundsMax = 100;
   for (int round = 0; round < kRoundsMax; ++round) {
-    from = earliest_licenses(entry, from, duration_s).first;
+    from = earliest_licenses(entry, from, search.duration_s).first;
     if (from == kNever || (from == now_ && !has_them)) break;  // in the second case, an advance reservation has them
-    auto slot = slots.find(claim, duration_s, false, from);
+    auto slot = slots.find(claim, search);
     if (!slot || slot->start == from) return slot;
     from = slot->start;
   }
   return std::nullopt;
 }
 
-std::optional<Backfill::Slot> Pass::best_slot(const QueueEntry& entry, Backfill& slots, std::int64_t& duration_s,
-                                              bool now_only) {
+std::optional<Backfill::Slot> Pass::best_slot(const QueueEntry& entry, Backfill& slots, Backfill::Search& search) {
   const auto find = [&](const Shape& shape, bool at_once) {
-    return find_slot(entry, claim_of(entry, shape), slots, duration_s, at_once, now_);
+    return find_slot(entry, claim_of(entry, shape), slots, {search.duration_s, at_once, {}, search.is_out_of_turn});
   };
   std::optional<Backfill::Slot> slot;
   if (const auto& preferred = layered_shape(entry).preferred)
@@ -44,10 +43,10 @@ std::optional<Backfill::Slot> Pass::best_slot(const QueueEntry& entry, Backfill&
   if (slot)
     slot->holding.preferred = true;
   else
-    slot = find(shape_of(entry), now_only);
-  if (!slot || !slot->holding.boot_features) return slot;
-  duration_s += inventory_.settings().features.boot_time_s;
-  return find(shape_of(entry), now_only);
+    slot = find(shape_of(entry), search.now_only);
+  if (!slot || !slot->resources().boot_features) return slot;
+  search.duration_s += inventory_.settings().features.boot_time_s;
+  return find(shape_of(entry), search.now_only);
 }
 
 bool Pass::take_slot(const QueueEntry& entry, Backfill& slots, const Backfill::Slot& slot, std::int64_t duration_s) {
@@ -74,8 +73,9 @@ Pass::Spent Pass::plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance
   while (array_has_room(job) && !is_stopped(assoc_limits_.before(job, entry.partition))) {
     ++plan_.backfill.tried;
     const std::uint32_t task = many ? left.first() : kNoVal32;
-    std::int64_t duration = planned_s(entry);
-    std::optional<Backfill::Slot> slot = best_slot(entry, slots, duration, allowance.plans == 0);
+    Backfill::Search search{planned_s(entry), allowance.plans == 0};
+    std::optional<Backfill::Slot> slot = best_slot(entry, slots, search);
+    const std::int64_t duration = search.duration_s;
     const auto starts = [&] { return slot && slot->start == now_; };
     std::uint32_t minutes = kNoVal32;
     std::optional<Preemption::Way> way;
@@ -85,20 +85,24 @@ Pass::Spent Pass::plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance
       } else if (may_preempt(entry)) {  // not over those for whom the time is kept
         --ways_left_;
         way = find_way(entry, slots.unplanned(duration), duration);
+        if (!way && slot && slot->sample) slot = best_slot(entry, slots, search);  // its group has named nodes now
       }
     }
     if (way) slot = {now_, way->holding};
-    const bool fails = !slot || is_stopped(over_limit(entry, slot->holding));
+    const bool fails = !slot || is_stopped(over_limit(entry, slot->resources()));
     if ((fails || !starts()) && allowance.plans != 0) ++spent.plans;
     if (fails) break;
+    const std::size_t booked = slots.booked();
     if (take_slot(entry, slots, *slot, minutes == kNoVal32 ? duration : std::int64_t{minutes} * 60))
       ++spent.reservations;
+    if (slots.booked() != booked && answer.planned == 0 && limits_.report_starts)
+      unnamed_.emplace_back(planned_.size(), booked);
     if (way)
       make_way(entry, task, std::move(*way));
     else if (starts())
       start(entry, task, std::move(slot->holding), minutes);
     else if (answer.planned == 0)
-      answer_planned(entry.job, forecast_of(entry, slot->start + allowance.backlog_s, slot->holding));
+      answer_planned(entry.job, forecast_of(entry, slot->start + allowance.backlog_s, slot->resources()));
     if (!starts() && plans_licenses(entry) && answer.reason == JobReason::priority && !has_licenses(entry))
       answer.reason = JobReason::licenses;  // they are free, but planned for a job further up
     if (many) left.erase(task);
@@ -108,18 +112,19 @@ Pass::Spent Pass::plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance
   return spent;
 }
 
-std::optional<std::pair<Backfill::Slot, std::uint32_t>> Pass::shorter(const QueueEntry& entry, Backfill& slots) {
+std::optional<std::pair<Backfill::Slot, std::uint32_t>> Pass::shorter(const QueueEntry& entry, Backfill& slots,
+                                                                      bool is_out_of_turn) {
   const model::Job& job = job_of(entry);
   std::uint32_t least = job.request->time_min;
   auto most = static_cast<std::uint32_t>(duration_s(job.time_limit, &partition_of(entry)) / 60);
   if (job.request->deadline || least == 0 || least >= most || inventory_.settings().time_min_as_soft_limit)
     return std::nullopt;
   const Claim claim = claim_of(entry, shape_of(entry));
-  auto slot = slots.find(claim, std::int64_t{least} * 60, true);
+  auto slot = slots.find(claim, {std::int64_t{least} * 60, true, {}, is_out_of_turn});
   if (!slot) return std::nullopt;
-  while (least + 1 < most) {  // there is a place for `least`, and none for `most`
+  while (least + 1 < most && !is_out_of_turn) {  // there is a place for `least`, and none for `most`
     const std::uint32_t middle = least + (most - least) / 2;
-    if (auto longer = slots.find(claim, std::int64_t{middle} * 60, true)) {
+    if (auto longer = slots.find(claim, {std::int64_t{middle} * 60, true})) {
       slot = std::move(longer);
       least = middle;
     } else {

@@ -22,9 +22,16 @@ class Pass::BackfillCycle {
   bool run() {
     if (!limits_.report_starts && !pass_.preemption_ && free_.is_full()) return false;
     list_jobs();
+    if (limits_.policy.uses_predictions) find_firm_nodes();
     if (limits_.policy.shortest_first) put_shortest_first();
     const std::size_t all = turns_.size();
     for (std::size_t next = 0; drop_needless_turns(next); ++next) take(turns_[next]);
+    if (slots_) pass_.plan_.backfill.kept = slots_->taken_over();
+    for (const auto& [place, number] : pass_.unnamed_) {
+      Bitmap nodes(pass_.cluster_.size());
+      for (const NodeIndex node : slots_->booked_nodes(number)) nodes.set(node);
+      pass_.planned_[place].nodes = pass_.cluster_.hostlist(nodes);
+    }
     return turns_.size() == all;
   }
 
@@ -72,14 +79,21 @@ class Pass::BackfillCycle {
     if (slots_) return *slots_;
     const Inventory& inventory = pass_.inventory_;
     const auto predicted_end = [&](const model::Job& job) {
-      return job.start_time + pass_.predicted_s(job, kWithoutLimitS);
+      if (limits_.by_predictions) return job.start_time + pass_.predicted_s(job, kWithoutLimitS);
+      const TimeS end = job.start_time + std::int64_t{job.predicted_s};
+      return end > pass_.now_ ? end : kNever;  // one that is overdue has its time limit
     };
-    if (limits_.by_predictions) predicted_ = inventory.predicted_timelines(predicted_end, pass_.now_);
-    profile_.emplace(pass_.cluster_, limits_.by_predictions ? predicted_ : inventory.timelines());
-    for (const auto& [holding, until] : pass_.started_) profile_->hold(holding, until);
+    const bool predicts = limits_.by_predictions || limits_.policy.uses_predictions;
+    if (predicts)
+      predicted_ = inventory.predicted_timelines(predicted_end, limits_.by_predictions ? Bitmap() : pass_.firm_nodes_,
+                                                 pass_.now_);
+    profile_.emplace(pass_.cluster_, predicts ? predicted_ : inventory.timelines(),
+                     predicts ? nullptr : &pass_.kept_plan_.bounds());
+    slots_.emplace(inventory, pass_.placer_, *profile_, pass_.reservations_, pass_.usage_,
+                   predicts ? without_memory_ : pass_.kept_plan_, pass_.now_);
+    for (const auto& [holding, until] : pass_.started_) slots_->hold(holding, until);
     if (limits_.options.bf_licenses) pass_.plan_license_releases();
-    return slots_.emplace(pass_.cluster_, inventory.usable(), pass_.placer_, *profile_, pass_.reservations_,
-                          pass_.usage_, pass_.now_, inventory.known_until());
+    return *slots_;
   }
 
   /// Jobs that wait for something other than resources get no turn, and so use none of the budget.
@@ -99,6 +113,14 @@ class Pass::BackfillCycle {
     budget_.divide();
   }
 
+  /// While the first job of a partition is guarded, no prediction may delay it any further.
+  void find_firm_nodes() {
+    std::set<std::uint32_t> seen;
+    for (const Turn& turn : turns_)
+      if (seen.insert(turn.entry->partition).second && is_guarded(*turn.entry))
+        pass_.firm_nodes_ |= pass_.cluster_.partitions()[turn.entry->partition].nodes;
+  }
+
   /// Guarded jobs are planned first, and the others are then probed in the order of their predicted run times. The
   /// turns in queue order follow, to give the remaining jobs their expected starts.
   void put_shortest_first() {
@@ -109,7 +131,9 @@ class Pass::BackfillCycle {
       const QueueEntry& entry = *turn.entry;
       if (free_.may_fit(*entry.shape))
         ranks.emplace_back(entry.reservation == kNoReservation, -std::int64_t{entry.tier},
-                           pass_.predicted_s(pass_.job_of(entry), limit_s(entry)), turns.size());
+                           limits_.policy.uses_predictions ? pass_.corrected_s(pass_.job_of(entry), limit_s(entry))
+                                                           : pass_.predicted_s(pass_.job_of(entry), limit_s(entry)),
+                           turns.size());
       turns.push_back({turn.entry, turn.ticket, Purpose::guard});
     }
     std::ranges::sort(ranks);
@@ -144,15 +168,24 @@ class Pass::BackfillCycle {
            !is_settled(entry);
   }
 
+  /// Whether its owner has no influence on where and when it fits.
+  bool is_same_for_all_users(const QueueEntry& entry) {
+    const Demand& demand = entry.shape->demand;
+    return !limits_.by_predictions && !limits_.policy.uses_predictions && pass_.reservations_.empty() &&
+           !demand.same_user_only && !pass_.usage_.has_owner() && demand.max_nodes == demand.min_nodes &&
+           &pass_.layered_shape(entry) == entry.shape;
+  }
+
   bool is_ruled_out(const QueueEntry& entry) {
     constexpr std::size_t kSearchesMax = 2000;
     if (entry.component || pass_.may_preempt(entry)) return false;
-    const Kind kind = kind_of(entry);
+    Kind kind = kind_of(entry);
+    if (is_same_for_all_users(entry)) std::get<2>(kind) = std::get<3>(kind) = 0;
     if (ruled_out_.contains(kind)) return true;
     const crash::JobScope scope(entry.id.v);
-    std::int64_t duration = pass_.planned_s(entry);
-    if (ruled_out_.size() == kSearchesMax || pass_.best_slot(entry, slots(), duration, true) ||
-        pass_.shorter(entry, slots()))
+    Backfill::Search search{.duration_s = pass_.planned_s(entry), .now_only = true, .is_out_of_turn = true};
+    if (ruled_out_.size() == kSearchesMax || pass_.best_slot(entry, slots(), search) ||
+        pass_.shorter(entry, slots(), true))
       return false;
     ruled_out_.insert(kind);
     return true;
@@ -161,7 +194,7 @@ class Pass::BackfillCycle {
   std::uint32_t plans_for(const Turn& turn) const {
     const QueueEntry& entry = *turn.entry;
     std::uint32_t plans = turn.purpose == Purpose::probe ? 0 : budget_.plans_for(turn.ticket);
-    if (plans != 0 && turn.purpose == Purpose::guard && !is_guarded(entry))
+    if (plans != 0 && turn.purpose == Purpose::guard && (limits_.policy.uses_predictions || !is_guarded(entry)))
       plans = has_reservation_.contains({entry.partition, entry.reservation}) ? 0 : 1;
     return plans == 0 || answer(entry).planned != 0 || pass_.reserves_nothing(entry) ? 0 : plans;
   }
@@ -219,12 +252,11 @@ class Pass::BackfillCycle {
     if (turn.ticket.tasks == 0) pass_.focus_is_excluded_ = true;
     if (entry.component) return;
     Backfill& backfill = slots();
-    const TimeS change = std::min(profile_->next_change(pass_.inventory_.usable(), pass_.now_),
-                                  pass_.reservations_.next_end(pass_.now_));
+    const TimeS change = std::min(backfill.next_change(), pass_.reservations_.next_end(pass_.now_));
     const auto slot = pass_.find_slot(entry, pass_.claim_of(entry, pass_.shape_of(entry)), backfill,
-                                      pass_.planned_s(entry), false, change);
-    if (!slot || pass_.over_limit(entry, slot->holding) != model::JobReason::none) return;
-    Forecast forecast = pass_.forecast_of(entry, slot->start + backlog_s(entry), slot->holding);
+                                      {pass_.planned_s(entry), false, change});
+    if (!slot || pass_.over_limit(entry, slot->resources()) != model::JobReason::none) return;
+    Forecast forecast = pass_.forecast_of(entry, slot->start + backlog_s(entry), slot->resources());
     forecast.is_reserved = false;
     pass_.answer_planned(entry.job, std::move(forecast));
   }
@@ -241,6 +273,7 @@ class Pass::BackfillCycle {
   std::set<Kind> ruled_out_;  // before their turn, which is free of charge
   std::uint32_t plans_ = 0, next_search_at_ = 1;
   std::vector<Timeline> predicted_;
+  KeptPlan without_memory_;
   std::optional<Profile> profile_;
   std::optional<Backfill> slots_;
 };

@@ -188,7 +188,7 @@ Pass::Spent Pass::plan_together(const QueueEntry& first, Backfill& slots, Allowa
       ++plan_.backfill.tried;
       Claim claim = claim_of(*entry, bootable(*entry));
       if (taken.any()) claim.without = &taken;
-      auto slot = find_slot(*entry, claim, slots, planned_s(*entry), allowance.plans == 0, now_);
+      auto slot = find_slot(*entry, claim, slots, {planned_s(*entry), allowance.plans == 0});
       if (!slot || (best && best->start <= slot->start)) continue;
       best = std::move(slot);
       at = entry;

@@ -28,6 +28,7 @@ struct Planner::Kept {
   std::optional<Placer> placer;
   std::shared_ptr<const acct::Books> books;
   Queue queue;
+  KeptPlan plan;
   acct::Running running;
   std::optional<model::PriorityScale> scale;  // with priority/multifactor
   TimeS scale_at, usage_counted;
@@ -35,9 +36,13 @@ struct Planner::Kept {
   std::map<std::string, std::uint32_t>
       possible_shapes;  // trial_nodes by shape_key(): to find that out takes a look at every node
 
+  void clear_queue() {
+    queue.clear();
+    plan.clear();
+  }
   void update_cluster(const View& view) {
     if (!inventory.update_cluster(view)) return;
-    queue.clear();
+    clear_queue();
     scale.reset();
     running.clear();
     possible_shapes.clear();
@@ -48,15 +53,15 @@ struct Planner::Kept {
     const bool other_books = !acct::same_for_jobs(std::exchange(books, view.books), view.books);
     const TimeS at = model::PriorityScale::at(view.settings.priority, now);
     if (view.settings.multifactor && (!scale || scale_at != at || usage_counted != view.usage_counted || other_books)) {
-      queue.clear();
+      clear_queue();
       scale.emplace(view.settings, view.nodes, view.partitions, now,
                     view.books ? acct::account_factors(*view.books, view.assoc_usage, view.settings.priority)
                                : model::AccountFactors{});
       scale_at = at;
       usage_counted = view.usage_counted;
     }
-    if (inventory.update_reservations(view) || queue.remembers_too_much()) queue.clear();
-    if (other_books) queue.clear();  // QOS may free jobs of limits, and accounts be let in or not
+    if (inventory.update_reservations(view) || queue.remembers_too_much()) clear_queue();
+    if (other_books) clear_queue();  // QOS may free jobs of limits, and accounts be let in or not
     inventory.update_use(view, now);
     queue.update(view.pending, inventory.cluster(), view.settings, inventory.reservations(), scale ? &*scale : nullptr,
                  books.get());
@@ -86,7 +91,8 @@ struct Planner::Kept {
             limits,
             now,
             std::move(assoc_limits),
-            std::move(preemption)};
+            std::move(preemption),
+            plan};
   }
 };
 

@@ -495,8 +495,8 @@ RC_GTEST_PROP(BackfillProperty, SlotsNeverOverlap, ()) {
   Placer placer(inventory.cluster());
   Profile profile(inventory.cluster(), inventory.timelines());
   Reservations reservations(w.view.reservations, inventory.cluster(), w.now);
-  Backfill slots(inventory.cluster(), inventory.usable(), placer, profile, reservations, inventory.usage(), w.now,
-                 inventory.known_until());
+  KeptPlan kept;
+  Backfill slots(inventory, placer, profile, reservations, inventory.usage(), kept, w.now);
 
   struct Taken {
     Holding holding;
@@ -510,11 +510,11 @@ RC_GTEST_PROP(BackfillProperty, SlotsNeverOverlap, ()) {
   for (const QueueEntry& entry : queue.entries()) {
     const model::Job& job = *queue.jobs()[entry.job].job;
     const std::int64_t duration = duration_s(job.time_limit, nullptr);
-    auto slot = slots.find({.shape = entry.shape, .request = job.request.get()}, duration, false);
+    auto slot = slots.find({.shape = entry.shape, .request = job.request.get()}, {duration});
     if (!slot) continue;
     RC_ASSERT(slot->start >= w.now);
     slots.take(*slot, duration);
-    all.push_back({std::move(slot->holding), slot->start, slot->start + duration});
+    all.push_back({slot->resources(), slot->start, slot->start + duration});
   }
   for (const Taken& moment : all) {  // use is greatest when something begins
     std::map<NodeIndex, std::pair<std::uint64_t, std::vector<Word>>> use;

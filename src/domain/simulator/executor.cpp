@@ -38,8 +38,10 @@ Executor::Executor(state::ClusterState& state, std::span<const workload::Job> jo
     outcome_.cpus += amounts.cpus;
     outcome_.gpus += model::gres_count(amounts.gres, "gpu");
     for (const auto& partition : state.partitions)
-      if (std::ranges::binary_search(partition->nodes, node->id))
+      if (std::ranges::binary_search(partition->nodes, node->id)) {
         outcome_.partition_cpus[partition->name] += amounts.cpus;
+        outcome_.partition_gpus[partition->name] += model::gres_count(amounts.gres, "gpu");
+      }
     return true;
   });
 }
@@ -85,6 +87,11 @@ void Executor::job_changed(const model::Job& job) {
     outcome.wait_s += std::max<std::int64_t>(job.start_time - std::exchange(tracked.pending_since, {}), 0);
     outcome.partition = job.partition;
     outcome.nodes = job.allocation->nodes;
+    if (const std::uint32_t minutes = jobs_[tracked.index].extended_limit; minutes != 0) {
+      state::UpdateJobs update{.targets = {{.job = job.id}}, .by_operator = true};
+      update.time_limit = minutes;
+      std::ignore = execute(state_, std::move(update));
+    }
     if (faults_) tracked.failure = faults_->failure_of(job, tracked.index, jobs_[tracked.index]);
   }
   if (job.state.running() && !tracked.running_since) tracked.running_since = state_.now;
@@ -131,7 +138,12 @@ void Executor::set_timer(const model::Job& job, Tracked& tracked) {
 
 void Executor::record_end(const model::Job& job, Tracked& tracked) {
   JobOutcome& outcome = outcome_.jobs[tracked.index];
-  const bool is_complete = job.state.base == model::JobBase::complete;
+  const workload::Job& recorded = jobs_[tracked.index];
+  constexpr std::int64_t kKillSlackS = 120;
+  const bool ends_as_recorded = recorded.has_timed_out && job.state.base == model::JobBase::timeout &&
+                                (job.run_time(state_.now) + kKillSlackS >= recorded.run_s ||
+                                 job.run_time(state_.now) >= std::int64_t{recorded.request.time_limit} * 60);
+  const bool is_complete = job.state.base == model::JobBase::complete || ends_as_recorded;
   if (job.preempt_time && !is_complete) ++outcome.preemptions;
   if (!job.state.ended()) {
     tracked.pending_since = state_.now;

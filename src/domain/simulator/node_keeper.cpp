@@ -39,7 +39,7 @@ void NodeKeeper::follow() {
 }
 
 void NodeKeeper::note_unchecked(const model::Node& node) {
-  const TimeS since = std::max(began_, recovery::health_of(node).checked_at);
+  const TimeS since = std::max({began_, recovery::health_of(node).checked_at, resumed_[node.id]});
   if (!recovery::is_quarantined(node))
     outcome_.longest_unchecked_s = std::max(outcome_.longest_unchecked_s, state_.now - since);
 }
@@ -54,6 +54,7 @@ void NodeKeeper::node_changed(const model::Node& before, const model::Node& node
   if (health.is_reported && !old.is_reported) ++(is_bad ? outcome_.right_reports : outcome_.wrong_reports);
   if (!recovery::is_quarantined(node)) {
     repairs_.erase(node.id);
+    if (recovery::is_quarantined(before)) resumed_[node.id] = state_.now;
   } else if (!recovery::is_quarantined(before)) {
     ++(is_bad ? outcome_.right_quarantines : outcome_.wrong_quarantines);
     if (is_bad) found_.insert(node.id);

@@ -34,7 +34,7 @@ class NodeKeeper {
   Faults* faults_;
   TimeS began_;
   PersistentMap<model::Node> seen_;
-  std::map<model::NodeId, TimeS> repairs_;
+  std::map<model::NodeId, TimeS> repairs_, resumed_;
   std::set<model::NodeId> found_;
   NodeOutcome outcome_;
 };

@@ -52,7 +52,7 @@ struct Outcome {
   std::vector<JobOutcome> jobs;  ///< in the order of the input
   std::vector<Occupancy> occupancy;
   std::uint64_t cpus = 0, gpus = 0;  ///< of the available nodes
-  std::map<std::string, std::uint64_t> partition_cpus;
+  std::map<std::string, std::uint64_t> partition_cpus, partition_gpus;
 };
 
 }  // namespace flurm::simulator

@@ -17,6 +17,8 @@ namespace flurm::simulator {
 namespace {
 
 constexpr std::int64_t kMinuteS = 60, kDayS = 86'400, kGiveUpS = 400 * kDayS;
+/// After a backfill cycle with so many searches, the next waits. The longest pause is Slurm's default bf_interval.
+constexpr std::int64_t kLongCycle = 64, kSearchesPerS = 8, kBackfillPauseMaxS = 30;
 
 class Replay {
  public:
@@ -104,15 +106,21 @@ class Replay {
     return accepted;
   }
 
+  /// A start lets another job start only by a dependency or by preemption.
   void schedule_all() {
-    while (!state_.pending.empty() && schedule(false)) {
+    while (!state_.pending.empty() && schedule(false) && (state_.settings.preempt.enabled() || had_dependent_jobs_)) {
     }
   }
 
   /// Returns whether a job was started or preempted.
   bool schedule(bool reports_starts) {
     limits_.report_starts = reports_starts;
+    limits_.backfills_now = reports_starts || state_.now >= next_backfill_;
+    had_dependent_jobs_ = !state_.dependent.empty();
+    is_backfill_owed_ = !limits_.backfills_now;
     sched::Plan plan = planner_.plan(ctld::scheduler_view(state_), limits_, state_.now);
+    if (plan.backfill.tried >= kLongCycle)
+      next_backfill_ = state_.now + std::min<std::int64_t>(plan.backfill.tried / kSearchesPerS, kBackfillPauseMaxS);
     state::PreemptJobs preemption;
     for (const sched::Preempted& each : plan.preempted)
       preemption.pairs.push_back({each.job, each.preemptor, each.partition});
@@ -157,6 +165,7 @@ class Replay {
   TimeS next_event() const {
     TimeS next = std::min(executor_.next_event(), next_periodic_event());
     next = std::min(next, keeper_.next_event().value_or(kNever));
+    if (is_backfill_owed_ && next_backfill_ > state_.now) next = std::min(next, next_backfill_);
     if (submitted_ < jobs_.size()) next = std::min(next, jobs_[submitted_].submit);
     if (!begin_times_.empty()) next = std::min(next, *begin_times_.begin());
     for (const auto& each : state_.reservations)
@@ -177,7 +186,8 @@ class Replay {
   Executor executor_;
   NodeKeeper keeper_;
   std::size_t submitted_ = 0;
-  TimeS last_tick_;
+  TimeS last_tick_, next_backfill_;
+  bool is_backfill_owed_ = false, had_dependent_jobs_ = false;
   PersistentMap<model::Job> watched_;
   std::set<TimeS> begin_times_;
 };

@@ -155,6 +155,25 @@ Result<state::ClusterState> idle_cluster(const Scenario& scenario, acct::Books b
   return state;
 }
 
+void note_extended_limits(const state::ClusterState& state, workload::Workload& workload) {
+  workload::Tally extended;
+  for (workload::Job& job : workload.jobs) {
+    const model::Partition* partition =
+        job.request.partition.empty() ? state.default_partition() : state.partition(job.request.partition);
+    std::uint32_t& limit = job.request.time_limit;
+    if (!job.recorded_start || !partition || limit == kNoVal32 || limit <= partition->max_time) continue;
+    const acct::Qos* qos = state.books->find_qos(job.request.qos);
+    if (qos && (qos->flags & acct::qos_flag::part_time_limit) != 0) continue;
+    job.extended_limit = std::exchange(limit, partition->max_time);
+    extended.add(job.id);
+  }
+  if (extended.count != 0)
+    workload.notes.push_back(
+        fmt::format("Jobs that ran with a limit above MaxTime ({}, first {}) are submitted with MaxTime and extended "
+                    "at their start.",
+                    extended.count, extended.first));
+}
+
 Result<void> add_reservations(state::ClusterState& state, const std::vector<workload::Reservation>& reservations,
                               workload::Notes& notes) {
   for (const workload::Reservation& recorded : reservations) {

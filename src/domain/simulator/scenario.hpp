@@ -37,6 +37,10 @@ void detach(state::ClusterState& state, const Scenario& scenario, workload::Note
 Result<state::ClusterState> idle_cluster(const Scenario& scenario, acct::Books books,
                                          const std::vector<workload::Job>& jobs, workload::Notes& notes);
 
+/// A recorded job that ran with a limit above its partition's MaxTime was extended by an operator. It is given MaxTime
+/// until it starts.
+void note_extended_limits(const state::ClusterState& state, workload::Workload& workload);
+
 /// They admit any job that names them. Errors: invalid_node_name.
 Result<void> add_reservations(state::ClusterState& state, const std::vector<workload::Reservation>& reservations,
                               workload::Notes& notes);

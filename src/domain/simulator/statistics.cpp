@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <functional>
 #include <numeric>
@@ -46,6 +47,19 @@ std::string size_class(const workload::Request& request) {
                      most == 1 ? fmt::format("1 {}", unit) : fmt::format("{}-{} {}s", most / 4 + 1, most, unit));
 }
 
+std::uint64_t requested_gpus(const workload::Request& request) {
+  std::uint64_t gpus = 0;
+  for (const auto& [name, count] : request.gres) gpus += name == "gpu" || name.starts_with("gpu:") ? count : 0;
+  return gpus;
+}
+
+/// Powers of two.
+std::string gpu_class(const workload::Request& request) {
+  const std::uint64_t gpus = requested_gpus(request), most = std::bit_ceil(gpus);
+  return gpus <= 2 ? fmt::format("{} GPU{}", gpus, gpus == 1 ? "" : "s")
+                   : fmt::format("{}-{} GPUs", most / 2 + 1, most);
+}
+
 double share(std::uint64_t part, std::uint64_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
 }
@@ -59,8 +73,11 @@ class Summarizer {
     choose_period();
     for (const Outcome& outcome : outcomes) {
       std::vector<double>& by_job = utilization_.emplace_back(jobs.size());
-      for (const Occupancy& each : outcome.occupancy)
+      std::vector<double>& gpus_by_job = gpu_utilization_.emplace_back(jobs.size());
+      for (const Occupancy& each : outcome.occupancy) {
         spread({&by_job[each.job], 1}, each.begin, each.end, share(each.cpus, outcome.cpus));
+        spread({&gpus_by_job[each.job], 1}, each.begin, each.end, share(each.gpus, outcome.gpus));
+      }
     }
   }
 
@@ -76,6 +93,7 @@ class Summarizer {
                       breakdown("account", [&](std::size_t i) { return jobs_[i].request.account; }),
                       breakdown("qos", [&](std::size_t i) { return jobs_[i].request.qos; }),
                       breakdown("size", [&](std::size_t i) { return size_class(jobs_[i].request); }),
+                      breakdown("gpus", [&](std::size_t i) { return gpu_class(jobs_[i].request); }),
                       breakdown("user", [&](std::size_t i) { return jobs_[i].request.user; })};
     for (Group& each : out.breakdowns.front().groups) scale_to_partition(each);
     for (const Outcome& outcome : outcomes_) out.totals.push_back(totals(outcome));
@@ -87,15 +105,21 @@ class Summarizer {
     begin_ = jobs_[measured_.front()].submit;
     end_ = std::max(jobs_[measured_.back()].submit, begin_ + 1);
     TimeS last_end = end_;
-    double later_minus_earlier = 0;
+    double later_minus_earlier = 0, cpus_busy_s = 0, gpus_busy_s = 0;
     for (const Outcome& outcome : outcomes_)
       for (const Occupancy& each : outcome.occupancy) {
         const TimeS split = std::clamp(end_, each.begin, each.end);
         later_minus_earlier +=
             static_cast<double>(each.cpus) * static_cast<double>((each.end - split) - (split - each.begin));
         last_end = std::max(last_end, each.end);
+        const auto within_s = static_cast<double>(split - std::clamp(begin_, each.begin, split));
+        cpus_busy_s += within_s * share(each.cpus, outcome.cpus);
+        gpus_busy_s += within_s * share(each.gpus, outcome.gpus);
       }
-    if (later_minus_earlier > 0) end_ = last_end;
+    constexpr std::int64_t kShortestS = 600;
+    const bool is_busy =
+        2 * std::max(cpus_busy_s, gpus_busy_s) >= static_cast<double>((end_ - begin_) * std::ssize(outcomes_));
+    if (later_minus_earlier > 0 && !(is_busy && end_ - begin_ >= kShortestS)) end_ = last_end;
   }
 
   /// Adds `value` to each equal part of the period, weighted by how much of that part lies between the two times.
@@ -116,11 +140,15 @@ class Summarizer {
 
   Group group(std::string name, const Indexes& members) const {
     const std::size_t scenarios = outcomes_.size();
-    Group out{.name = std::move(name), .utilization = std::vector<double>(scenarios), .not_run = Indexes(scenarios)};
+    Group out{.name = std::move(name),
+              .utilization = std::vector<double>(scenarios),
+              .gpu_utilization = std::vector<double>(scenarios),
+              .not_run = Indexes(scenarios)};
     std::vector<WaitSamples> samples(scenarios);
     for (const std::size_t i : members) {
       for (std::size_t s = 0; s < scenarios; ++s) {
         out.utilization[s] += utilization_[s][i];
+        out.gpu_utilization[s] += gpu_utilization_[s][i];
         out.not_run[s] += !outcomes_[s].jobs[i].has_run();
         if (is_comparable(i)) samples[s].add(jobs_[i], outcomes_[s].jobs[i]);
       }
@@ -140,7 +168,8 @@ class Summarizer {
     Breakdown out{.by = by};
     for (const auto& [name, indexes] : members)
       out.groups.push_back(group(std::string(workload::trimmed(name)), indexes));
-    if (by != "size") std::ranges::stable_sort(out.groups, std::greater(), &Group::jobs);
+    if (by == "gpus") std::ranges::sort(out.groups, {}, [](const Group& each) { return std::stoull(each.name); });
+    if (by != "size" && by != "gpus") std::ranges::stable_sort(out.groups, std::greater(), &Group::jobs);
     return out;
   }
 
@@ -148,15 +177,47 @@ class Summarizer {
     for (std::size_t s = 0; s < outcomes_.size(); ++s) {
       const auto own = outcomes_[s].partition_cpus.find(partition.name);
       if (own != outcomes_[s].partition_cpus.end()) partition.utilization[s] *= share(outcomes_[s].cpus, own->second);
+      const auto gpus = outcomes_[s].partition_gpus.find(partition.name);
+      if (gpus != outcomes_[s].partition_gpus.end())
+        partition.gpu_utilization[s] *= share(outcomes_[s].gpus, gpus->second);
     }
+  }
+
+  double gpus_idle_while_wanted(const Outcome& outcome) const {
+    std::map<TimeS, std::pair<std::int64_t, std::int64_t>> changes;  // of the GPUs that are allocated, and wanted
+    for (const Occupancy& each : outcome.occupancy) {
+      changes[each.begin].first += static_cast<std::int64_t>(each.gpus);
+      changes[each.end].first -= static_cast<std::int64_t>(each.gpus);
+    }
+    for (std::size_t i = 0; i < jobs_.size(); ++i) {
+      const JobOutcome& job = outcome.jobs[i];
+      const auto gpus = static_cast<std::int64_t>(job.has_run() ? requested_gpus(jobs_[i].request) : 0);
+      changes[job.start - job.wait_s].second += gpus;
+      changes[job.start].second -= gpus;
+    }
+    double idle = 0;
+    std::int64_t free = static_cast<std::int64_t>(outcome.gpus), wanted = 0;
+    TimeS since;
+    for (const auto& [time, change] : changes) {
+      spread({&idle, 1}, std::exchange(since, time), time,
+             static_cast<double>(std::clamp<std::int64_t>(free, 0, wanted)));
+      free -= change.first;
+      wanted += change.second;
+    }
+    return idle / static_cast<double>(outcome.gpus);
   }
 
   ScenarioTotals totals(const Outcome& outcome) const {
     constexpr std::size_t kParts = 120;
-    ScenarioTotals out{.utilization = std::vector<double>(kParts), .pending = std::vector<double>(kParts)};
-    if (outcome.gpus != 0) out.gpu_utilization = 0;
+    const std::vector<double> zeros(kParts);
+    ScenarioTotals out{.utilization = zeros, .gpus_allocated = zeros, .pending = zeros};
+    if (outcome.gpus != 0) {
+      out.gpu_utilization = 0;
+      out.gpus_idle_while_wanted = gpus_idle_while_wanted(outcome);
+    }
     for (const Occupancy& each : outcome.occupancy) {
       spread(out.utilization, each.begin, each.end, share(each.cpus, outcome.cpus));
+      spread(out.gpus_allocated, each.begin, each.end, share(each.gpus, outcome.gpus));
       if (out.gpu_utilization) spread({&*out.gpu_utilization, 1}, each.begin, each.end, share(each.gpus, outcome.gpus));
     }
     for (std::size_t i = 0; i < jobs_.size(); ++i) {
@@ -189,7 +250,7 @@ class Summarizer {
   std::span<const Outcome> outcomes_;
   Indexes measured_;
   TimeS begin_, end_;
-  std::vector<std::vector<double>> utilization_;  // by scenario and job
+  std::vector<std::vector<double>> utilization_, gpu_utilization_;  // by scenario and job
 };
 
 }  // namespace

@@ -29,13 +29,14 @@ struct Group {
   std::size_t earlier = 0, later = 0;  ///< wait at least a minute less, or more, in the last scenario than in the first
   std::vector<Waits> waits;            ///< by scenario, like the following
   std::vector<double> utilization;     ///< share of the cluster's CPU time; of a partition, of its own
-  std::vector<std::size_t> not_run;    ///< rejected or never started
+  std::vector<double> gpu_utilization;  ///< likewise
+  std::vector<std::size_t> not_run;     ///< rejected or never started
 
   double total_change_s() const { return (waits.back().mean_s - waits.front().mean_s) * static_cast<double>(jobs); }
 };
 
 struct Breakdown {
-  std::string_view by;  ///< "partition", "account", "qos", "user" or "size"
+  std::string_view by;  ///< "partition", "account", "qos", "size", "gpus" or "user"
   std::vector<Group> groups;
 };
 
@@ -43,7 +44,8 @@ struct ScenarioTotals {
   workload::Tallies rejected, never_started, cut_short;
   std::size_t preempted = 0;
   std::optional<double> gpu_utilization;
-  std::vector<double> utilization, pending;  ///< means over equal parts of the period
+  double gpus_idle_while_wanted = 0;  ///< share of the GPU time that was idle while pending jobs requested it
+  std::vector<double> utilization, gpus_allocated, pending;  ///< means over equal parts of the period
 };
 
 /// The recorded waits, beside those of the same jobs in the first scenario.
@@ -54,7 +56,8 @@ struct Fidelity {
 };
 
 struct Statistics {
-  TimeS begin, end;  ///< from the first to the last submission; to the last end if most work comes after that
+  TimeS begin, end;  ///< from the first to the last submission; to the last end if most work comes after that,
+                     ///< unless the cluster is busy before
   Group all;
   std::vector<Breakdown> breakdowns;
   std::vector<ScenarioTotals> totals;

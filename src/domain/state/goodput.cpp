@@ -169,13 +169,14 @@ void Goodput::add_run(const model::Job& job, model::Outcome outcome, const std::
   const ResourceTime time = held_each_second(job).times(ran_s(job, job.end_time));
   if (time.weight() == 0 && blamed_node.empty()) return;
   edit_day(losses_, day_of(job.end_time), [&](DailyLosses& losses) {
-    add_loss(losses.jobs, {.job = job.array ? job.array->array_job : job.id,
-                           .user_id = job.request->user_id,
-                           .account = job.request->account.str(),
-                           .mcs_label = job.request->mcs_label.str(),
-                           .runs = 1,
-                           .outcome = outcome,
-                           .time = time});
+    if (time.weight() != 0)
+      add_loss(losses.jobs, {.job = job.array ? job.array->array_job : job.id,
+                             .user_id = job.request->user_id,
+                             .account = job.request->account.str(),
+                             .mcs_label = job.request->mcs_label.str(),
+                             .runs = 1,
+                             .outcome = outcome,
+                             .time = time});
     if (!blamed_node.empty())
       add_loss(losses.nodes, {.node = blamed_node, .runs = 1, .outcome = outcome, .time = time});
   });

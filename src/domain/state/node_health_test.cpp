@@ -143,6 +143,7 @@ TEST(IdleGpus, a_job_is_requeued_only_twice) {
 
 TEST(Goodput, a_run_is_spread_over_its_days_and_old_days_go) {
   HealthWorld w;
+  w.run(Tick{});  // the count begins with the first command of the format
   const std::uint64_t day = static_cast<std::uint64_t>(w.now.v / Goodput::kDayS) + 1;
   w.now = TimeS{static_cast<std::int64_t>(day + 1) * Goodput::kDayS - 7200};
   const JobId id = w.running(1, 0, 0b11);

@@ -23,16 +23,34 @@ void count_time(ClusterState& state, const std::string& partition, Histogram Par
 }
 
 /// A run that the cluster interrupted says nothing about the user's next job.
+template <class Change>
+void edit_history(ClusterState& state, std::uint32_t user, Change change) {
+  const model::RunHistory* known = state.run_history.find(user);
+  auto history = std::make_shared<model::RunHistory>(known ? *known : model::RunHistory{user, {}});
+  change(*history);
+  state.run_history.set(user, std::move(history));
+}
+
+std::uint32_t seconds_run(const ClusterState& state, const model::Job& job) {
+  return static_cast<std::uint32_t>(std::max<std::int64_t>(job.run_time(state.now), 0));
+}
+
 void record_run_time(ClusterState& state, const model::Job& before, const model::Job& now) {
   using enum model::JobBase;
   const model::JobBase end = now.state.base;
   if (state.format < kKeepsRunTimes || !now.state.ended() || end == node_fail || end == boot_fail || end == preempted)
     return;
-  const std::uint32_t user = now.request->user_id;
-  const model::RunHistory* known = state.run_history.find(user);
-  auto history = std::make_shared<model::RunHistory>(known ? *known : model::RunHistory{user, {}});
-  history->add({now.time_limit, static_cast<std::uint32_t>(std::max<std::int64_t>(before.run_time(state.now), 0))});
-  state.run_history.set(user, std::move(history));
+  edit_history(state, now.request->user_id,
+               [&](model::RunHistory& history) { history.add({now.time_limit, seconds_run(state, before)}); });
+}
+
+/// However the run has ended, so that no way of ending it hides an overrun.
+void record_coverage(ClusterState& state, const model::Job& job) {
+  if (job.predicted_s == 0 || !job.allocation) return;
+  for (const std::uint32_t user : {job.request->user_id, model::RunHistory::kAllUsers})
+    edit_history(state, user, [&](model::RunHistory& history) {
+      history.add_coverage(job.allocation->total_cpus(), seconds_run(state, job), job.predicted_s, state.now);
+    });
 }
 
 }  // namespace
@@ -66,6 +84,7 @@ void count_in_totals(ClusterState& state, const model::Job* before, const model:
   } else if (is_on_nodes(*before) && !is_on_nodes(now)) {
     count_time(state, before->partition, &PartitionTimes::ran_s, before->run_time(state.now));
     record_run_time(state, *before, now);
+    record_coverage(state, *before);
   }
   const auto end = static_cast<std::size_t>(now.state.base);
   if (now.state.ended() && !before->state.ended() && end < totals.ended.size())

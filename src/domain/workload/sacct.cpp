@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "base/words.hpp"
+#include "workload/sacct_json.hpp"
 #include "workload/sacct_row.hpp"
 
 namespace flurm::workload {
@@ -96,25 +97,46 @@ void keep_jobs(std::vector<SacctRow> rows, std::string_view cluster, Workload& o
                     interrupted));
 }
 
+/// `place`: such as "line 7".
+Result<void> add_row(Result<SacctRow> row, const std::function<std::string()>& place, std::vector<SacctRow>& rows,
+                     Workload& out) {
+  if (rows.size() == kJobsMax) return fail(Errc::einval, "more than {} jobs; export a shorter period", kJobsMax);
+  if (!row)
+    out.skipped["malformed"].add(fmt::format("{}: {}", place(), row.error().text));
+  else if (!row->skip_reason.empty())
+    out.skipped[std::string(row->skip_reason)].add(place());
+  else
+    rows.push_back(std::move(*row));
+  return {};
+}
+
+Result<Workload> read_sacct_json(std::string_view text, std::string_view cluster, TimeZone zone) {
+  Workload out;
+  FLURM_TRY_VOID(check_columns(sacct_json_columns(), out.notes));
+  std::vector<SacctRow> rows;
+  FLURM_TRY_VOID(for_each_json_job(text, [&](const Row& row) {
+    return add_row(parse_sacct_row(sacct_json_columns(), row, zone), [&] { return "job " + row.front(); }, rows, out);
+  }));
+  keep_jobs(std::move(rows), cluster, out);
+  return out;
+}
+
 }  // namespace
 
 Result<Workload> read_sacct(std::string_view text, std::string_view cluster, TimeZone zone) {
+  if (is_json(text)) return read_sacct_json(text, cluster, zone);
   constexpr std::string_view kKnown[] = {"jobid", "jobidraw", "user",      "submit",
                                          "start", "elapsed",  "partition", "state"};
   auto table = Table::open(text, kKnown);
-  if (!table) return with_command("this is neither an SWF trace nor delimited output of sacct with a header line");
+  if (!table)
+    return with_command(
+        "this is neither an SWF trace nor output of sacct as JSON, or delimited and with a header line");
   Workload out;
   FLURM_TRY_VOID(check_columns(table->columns(), out.notes));
   std::vector<SacctRow> rows;
   while (auto fields = table->next()) {
-    if (rows.size() == kJobsMax) return fail(Errc::einval, "more than {} jobs; export a shorter period", kJobsMax);
-    auto row = parse_aligned(*table, std::move(*fields), zone);
-    if (!row)
-      out.skipped["malformed"].add(fmt::format("line {}: {}", table->line_number(), row.error().text));
-    else if (!row->skip_reason.empty())
-      out.skipped[std::string(row->skip_reason)].add(fmt::format("line {}", table->line_number()));
-    else
-      rows.push_back(std::move(*row));
+    const auto line = [&] { return fmt::format("line {}", table->line_number()); };
+    FLURM_TRY_VOID(add_row(parse_aligned(*table, std::move(*fields), zone), line, rows, out));
   }
   keep_jobs(std::move(rows), cluster, out);
   return out;

@@ -125,6 +125,7 @@ Result<void> read_times(const Cells& cells, TimeZone zone, SacctRow& out) {
 
   const std::string state = conf::lower(cells({"state"}));
   out.is_unfinished = state == "running" || state == "suspended" || (cells.has("end") && !end);
+  job.has_timed_out = state == "timeout";
   out.was_interrupted = state == "requeued" || state == "preempted" || state == "node_fail" || state == "resizing";
   const bool has_start = state != "pending" && state != "revoked" && (job.recorded_start || !cells.has("start"));
   if (has_start) {
@@ -145,7 +146,7 @@ Result<SacctRow> parse_sacct_row(const Row& columns, const Row& row, TimeZone zo
   out.job.id = cells({"jobid", "jobidraw"});
   out.cluster = conf::lower(cells({"cluster"}));
   if (out.job.id.contains('.')) {
-    out.skip_reason = "job step";
+    out.skip_reason = cells({"user"}).empty() ? "job step" : "job step, by the point in its JobID";
     return out;
   }
   FLURM_TRY_VOID(read_times(cells, zone, out));

@@ -25,7 +25,7 @@ std::optional<SwfRecord> parse_swf_line(std::string_view line) {
   constexpr std::size_t kLineMax = 1000;
   SwfRecord record{};
   const auto fields = conf::split_list(line.substr(0, kLineMax), " \t");
-  if (fields.size() != record.size()) return std::nullopt;
+  if (fields.size() < record.size()) return std::nullopt;
   for (std::size_t i = 0; i < record.size(); ++i) {
     double value = NAN;
     if (std::from_chars(fields[i].begin(), fields[i].end(), value).ptr != fields[i].end() ||

@@ -28,6 +28,8 @@ struct Job {
   TimeS recorded_start;  ///< 0: unknown
   std::int64_t run_s = 0;
   bool is_measured = true;  ///< false: it only occupies resources
+  bool has_timed_out = false;
+  std::uint32_t extended_limit = 0;  ///< minutes; not 0: an operator raises its limit to this when it starts
   bool operator==(const Job&) const = default;
 };
 

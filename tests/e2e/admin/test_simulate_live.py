@@ -65,13 +65,18 @@ class Live(unittest.TestCase):
         files = (*account_options(), "--reservations", save("r.txt", site.run("scontrol", "show", "reservation")))
         suggested = site.refused(site.bin + "/flurm", "simulate").splitlines()[-1].split()
         exports = [suggested, suggested + ["--delimiter=,"], ["sacct", "-ap", "-Snow-1days", "-oALL"]]
+        if site.try_run("sacct", "--json").returncode == 0:  # Slurm may be built without it
+            exports.append(["sacct", "-aD", "-Snow-1days", "--json"])
         sources = [("--jobs", save(f"jobs{n}", site.run(*command)), *files) for n, command in enumerate(exports)]
         for source in (*sources, ("--accounting", "--since=2020-01-01")):
             with self.subTest(source=source):
                 summary, rows = simulate(*source)
                 self.assertEqual({job for (_, job), row in rows.items() if row["outcome"] == "completed"}, expected)
-                self.assertEqual(rows["baseline", array + "_1"]["nodes"], "n3")
                 self.assertNotIn("malformed", str(summary["skipped"]))
+                if source[1] == "jobs3" and site.run("sacct", "-V").split()[1].startswith("22.05"):
+                    self.assertIn("no job uses", str(summary["assumptions"]))  # its JSON names no reservations
+                    continue
+                self.assertEqual(rows["baseline", array + "_1"]["nodes"], "n3")
                 self.assertNotRegex(str(summary["assumptions"]), "does not define|There is no|no job uses")
         wait_for(lambda: site.try_run("scontrol", "delete", "ReservationName=r").returncode == 0, 60, "its deletion")
 

@@ -106,22 +106,22 @@ bool Backfill::place_at(const Shape& shape, std::uint32_t user, TimeS start, std
   std::uint64_t cpus = 0;
   fit_.for_each([&](std::size_t i) {  // this also shows them in the window
     const auto node = static_cast<NodeIndex>(i);
-    cpus += std::uint64_t{window_.free_cores(node)} * cluster_.node(node).cpus_per_core;
+    cpus += std::uint64_t{window_->free_cores(node)} * cluster_.node(node).cpus_per_core;
   });
   if (needs_free_cores(shape.demand) && cpus < shape.demand.min_cpus) return false;  // the placer would try many ways
   const Topology& topology = *cluster_.partitions()[shape.partition].topology;
   if (topology.has_units() && (shape.demand.whole_units || usage_.has_closed_unit() || profile_.closes_unit()))
-    for (NodeIndex i = 0; i < cluster_.size(); ++i) window_.show(i);  // who is beside them in their blocks matters too
+    for (NodeIndex i = 0; i < cluster_.size(); ++i) window_->show(i);  // who is beside them in their blocks matters too
   return place_in_window(shape, user, start, holding);
 }
 
 bool Backfill::has_room(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s) {
-  return window_.has_room(node, needs_[cluster_.node(node).kind]) &&
+  return window_->has_room(node, needs_[cluster_.node(node).kind]) &&
          (reservations_.empty() || reservations_.node_open(claim, node, from, duration_s) == from);
 }
 
 bool Backfill::place_as_before(const Claim& claim, std::int64_t duration_s, Slot& slot) {
-  window_.move(slot.start, slot.start + duration_s);
+  window_->move(slot.start, slot.start + duration_s);
   // Also those outside fit_: the placer looks at all nodes of a block, and has_room() brings them up to date.
   for (const NodeIndex node : profile_.touched_since(std::exchange(fit_in_, profile_.version())))
     if (!has_room(claim, node, slot.start, duration_s)) fit_.clear(node);
@@ -129,7 +129,7 @@ bool Backfill::place_as_before(const Claim& claim, std::int64_t duration_s, Slot
 }
 
 bool Backfill::place_in_window(const Shape& shape, std::uint32_t user, TimeS start, Holding& holding) {
-  if (!placer_.fits(shape, user, window_.usage(), fit_, holding)) return false;
+  if (!placer_.fits(shape, user, window_->usage(), fit_, holding)) return false;
   const auto was_idle = [&](const Share& share) { return profile_.last_change(share.node, start) != start; };
   if (start != now_ && std::ranges::any_of(holding.shares, was_idle)) move_to_last_freed(shape, user, start, holding);
   return true;
@@ -151,7 +151,7 @@ void Backfill::move_to_last_freed(const Shape& shape, std::uint32_t user, TimeS 
     Bitmap last(cluster_.size());
     for (const auto& each : std::span(nodes).first(count)) last.set(each.second);
     Holding found;
-    if (placer_.fits(shape, user, window_.usage(), last, found) && found.shares.size() == needed &&
+    if (placer_.fits(shape, user, window_->usage(), last, found) && found.shares.size() == needed &&
         !found.boot_features) {
       holding = std::move(found);
       return;
@@ -180,37 +180,108 @@ TimeS Backfill::required_ready_at(const Claim& claim, TimeS from, std::int64_t d
   return from;
 }
 
-std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t duration_s, bool now_only,
-                                             TimeS earliest) {
+Backfill::Backfill(const Inventory& inventory, Placer& placer, Profile& profile, Reservations& reservations,
+                   const Usage& usage, KeptPlan& kept, TimeS now)
+    : cluster_(inventory.cluster()),
+      usable_(inventory.usable()),
+      placer_(placer),
+      profile_(profile),
+      reservations_(reservations),
+      usage_(usage),
+      now_(now),
+      known_until_(inventory.known_until()),
+      kept_(kept),
+      named_(cluster_.size()),
+      fit_(cluster_.size()) {
+  kept_.begin(inventory);
+}
+
+Backfill::~Backfill() {
+  placer_.watch_also(nullptr);
+  kept_.end();
+}
+
+std::optional<Backfill::Slot> Backfill::find(const Claim& claim, const Search& search) {
   const Shape& shape = *claim.shape;
-  const std::uint32_t user = claim.request->user_id;
   const Demand& d = shape.demand;
   allowed_ = shape.nodes;
   allowed_ &= usable_;
   if (claim.without) allowed_.and_not(*claim.without);
   if (d.max_nodes < d.min_nodes || !allowed_.has_at_least(d.min_nodes) || d.min_nodes == 0) return std::nullopt;
   if (shape.required.size() != 0 && !shape.required.subset_of(allowed_)) return std::nullopt;
+  if (auto sample = sample_for(claim))
+    if (const NodeCounts* counts = counts_for(!search.is_out_of_turn))
+      return find_by_counts(claim, *counts, std::move(sample), search);
+  if (!search.is_out_of_turn) name_nodes(allowed_);
+  return find_by_names(claim, search);
+}
+
+bool Backfill::is_local(const Demand& d) const {
+  return reservations_.empty() && !d.same_user_only && !usage_.has_owner() && !is_beside_own(d) && !d.whole_units &&
+         !usage_.has_closed_unit() && !profile_.closes_unit();
+}
+
+KeptPlan::EntryPtr Backfill::still_holds(const Claim& claim, std::int64_t duration_s) {
+  KeptPlan::EntryPtr entry = kept_.find(claim.job, claim.shape, duration_s);
+  if (!entry || entry->start <= now_ || entry->tries >= exact_tries_left_) return nullptr;
+  const auto has_room_by_then = [&](NodeIndex node) {
+    return allowed_.test(node) &&
+           profile_.earliest(node, needs_[cluster_.node(node).kind], now_, duration_s) <= entry->start;
+  };
+  return std::ranges::any_of(kept_.changed(), has_room_by_then) ? nullptr : entry;
+}
+
+std::optional<Backfill::Slot> Backfill::find_by_names(const Claim& claim, const Search& search) {
+  const Demand& d = claim.shape->demand;
   const std::uint32_t warning = std::uint32_t{claim.request->warn_flags} << 16 | claim.request->warn_time;
-  const SearchKey key{&shape, duration_s, claim.own, reservations_.empty() ? 0 : warning};
-  const bool is_restricted = claim.without || earliest > now_;  // so its result says nothing about other jobs
-  const bool for_any_user = !d.same_user_only && !usage_.has_owner(), same_for_all = for_any_user && !is_restricted;
-  TimeS from = now_;
-  if (const auto before = searched_.find(key); before != searched_.end() && for_any_user) from = before->second;
-  from = std::max(from, earliest);
-  if (now_only && from != now_) return std::nullopt;
+  const SearchKey key{claim.shape, search.duration_s, claim.own, reservations_.empty() ? 0 : warning};
+  const bool for_any_user = !d.same_user_only && !usage_.has_owner();
+  TimeS from = std::max(now_, search.earliest);
+  if (const auto before = searched_.find(key); before != searched_.end() && for_any_user)
+    from = std::max(from, before->second);
+  if (search.now_only && from != now_) return std::nullopt;
+  needs_.clear();
+  for (NodeIndex node : cluster_.kinds()) needs_.push_back(least_need(d, cluster_.node(node)));
+  const bool may_keep = claim.job.v != 0 && !search.now_only && search.earliest <= now_ && is_local(d);
+  if (auto entry = may_keep ? still_holds(claim, search.duration_s) : nullptr) {
+    ++taken_over_;
+    exact_tries_left_ -= entry->tries;
+    searched_[key] = entry->start;
+    return Slot{.start = entry->start, .found = std::move(entry)};
+  }
+  const int tries_left = exact_tries_left_;
+  std::optional<Slot> slot = search_timelines(claim, key, search, from);
+  if (slot && may_keep && slot->start != now_ && exact_tries_left_ > 0 && fit_for_ == key && fit_in_ == profile_.version())
+    slot->found = std::make_shared<const KeptPlan::Entry>(claim.job, claim.shape, slot->start,
+                                                          slot->start + search.duration_s, std::move(slot->holding),
+                                                          fit_, tries_left - exact_tries_left_);
+  return slot;
+}
+
+std::optional<Backfill::Slot> Backfill::search_timelines(const Claim& claim, const SearchKey& key, const Search& search,
+                                                         TimeS from) {
+  const Shape& shape = *claim.shape;
+  const Demand& d = shape.demand;
+  const std::uint32_t user = claim.request->user_id;
+  const std::int64_t duration_s = search.duration_s;
+  const bool now_only = search.now_only;
+  const bool is_restricted = claim.without || search.earliest > now_;  // so its result says nothing about other jobs
+  const bool same_for_all = !d.same_user_only && !usage_.has_owner() && !is_restricted;
+  if (!window_) {
+    placer_.watch_also(&window_.emplace(cluster_, profile_).usage());
+    ready_.resize(cluster_.size());
+  }
   const bool last_was_taken = std::exchange(found_in_, profile_.version()) != profile_.version();
   if (last_was_taken) found_.clear();
   const bool repeats = same_for_all && reservations_.empty() && !now_only;
   if (const auto known = found_.find({key, user}); repeats && known != found_.end() && known->second.start == from) return known->second;
 
-  Slot slot{.start = from, .holding = {}};
-  const bool is_as_before = fit_for_ == key && same_for_all;
+  Slot slot{.start = from};
+  const bool is_as_before = fit_for_ == key && same_for_all && fit_at_ == from;
   if (is_as_before && place_as_before(claim, duration_s, slot)) return slot;
   fit_for_.reset();
 
   ++searches_;
-  needs_.clear();
-  for (NodeIndex node : cluster_.kinds()) needs_.push_back(least_need(d, cluster_.node(node)));
   const Profile::Bounds& not_before = profile_.not_before(needs_, now_, duration_s);
   const Parts parts = shape.counted.empty() ? cluster_.partitions()[shape.partition].topology->parts_for(d) : Parts{};
   if (reservations_.empty() && d.sharing != Sharing::row)
@@ -234,7 +305,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       continue;
     }
     fit_.clear_all();
-    window_.move(from, from + duration_s);
+    window_->move(from, from + duration_s);
     FirstReady first(d, parts, first_ready_);
     const auto latest = [&] { return may_share ? kNever : now_only ? from : std::max(from, first.enough_at() - 1); };
     for_each_until(allowed_, not_before, latest, [&](std::size_t i) {
@@ -268,6 +339,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       if (!is_restricted) searched_[key] = from;
       if (same_for_all && reservations_.empty() && !is_beside_own(d)) fit_for_ = key;
       fit_in_ = profile_.version();
+      fit_at_ = from;
       if (repeats && from != now_ && !last_was_taken) found_[{key, user}] = slot;
       return slot;
     }
@@ -281,30 +353,50 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
 }
 
 bool Backfill::take(const Slot& slot, std::int64_t duration_s, bool keeps_guess) {
+  const Holding& holding = slot.resources();
+  NodeCounts* counts = slot.sample ? counts_with(holding.shares.front().node) : nullptr;
+  const auto is_unknown = [&](const Share& share) { return slot.start >= known_until_[share.node]; };
   const bool guessed = slot.start >= now_ + kWithoutLimitS ||
-                       std::ranges::any_of(slot.holding.shares,
-                                           [&](const Share& share) { return slot.start >= known_until_[share.node]; });
+                       (counts ? slot.start >= counts->known_until() : std::ranges::any_of(holding.shares, is_unknown));
   if (guessed && !keeps_guess) return false;
   const TimeS end = slot.start + duration_s;
   if (slot.start == now_) {
-    profile_.hold(slot.holding, end);
-  } else if (slot.holding.shares.size() == 1 || slot.holding.whole_node) {
-    profile_.reserve(slot.holding, slot.start, end);
+    hold(holding, end);
+  } else if (counts) {
+    counts->reserve({booked_.size(), static_cast<std::uint32_t>(holding.shares.size()), slot.start, end});
+    booked_.push_back({slot.sample});
+  } else if (slot.found && slot.found->end == end) {
+    reserve(slot.found);
   } else {
-    Holding whole = slot.holding;
-    whole.whole_node = true;
-    for (Share& share : whole.shares) share.cores = CoreSet(cluster_.cores(share.node));
-    profile_.reserve(whole, slot.start, end);
+    reserve({.start = slot.start, .end = end, .holding = holding});
   }
   return true;
 }
 
-Bitmap Backfill::unplanned(std::int64_t duration_s) const {
+void Backfill::hold(const Holding& holding, TimeS until) {
+  if (NodeCounts* counts = counts_with(holding.shares.front().node)) counts->hold(holding, until);
+  profile_.hold(holding, until);
+  kept_.record(std::make_shared<const KeptPlan::Entry>(KeptPlan::Entry{.end = until, .holding = holding}));
+}
+
+void Backfill::reserve(KeptPlan::EntryPtr entry) {
+  for (const Share& share : entry->holding.shares) named_.set(share.node);
+  if (entry->holding.shares.size() == 1 && !entry->holding.whole_node)
+    profile_.reserve(entry->holding, entry->start, entry->end);
+  else
+    profile_.reserve_whole(entry->holding, entry->start, entry->end);
+  kept_.record(std::move(entry));
+}
+
+Bitmap Backfill::unplanned(std::int64_t duration_s) {
+  name_nodes(usable_);
   Bitmap nodes = usable_;
-  usable_.for_each([&](std::size_t i) {
+  named_.for_each([&](std::size_t i) {
     if (profile_.reserved(static_cast<NodeIndex>(i), now_, now_ + duration_s)) nodes.clear(i);
   });
   return nodes;
 }
+
+TimeS Backfill::next_change() { return profile_.next_change(usable_, now_); }
 
 }  // namespace flurm::sched

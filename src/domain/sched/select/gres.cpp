@@ -183,6 +183,10 @@ std::uint64_t usable_shares(const Demand& d, const GresRequest& wish, std::uint6
   return std::min<std::uint64_t>(free / wish.per_task, d.one_task_per_device ? 1 : free) * wish.per_task;
 }
 
+std::uint64_t free_shares(const NodeInfo& node, const GresPool& pool, const GresGroup& group, const NodeUse& use) {
+  return model::has_device(used_otherwise(node, pool, use), group.first) ? 0 : free_on(group.first, group.count, pool, use);
+}
+
 bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use) {
   const auto pool = std::ranges::find(node.gres, need.name, &GresPool::name);
   if (pool == node.gres.end()) return false;

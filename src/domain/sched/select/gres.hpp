@@ -41,6 +41,10 @@ inline GresNeed least_of(const model::GresRequest& wish) {
 /// So many are free by their numbers alone, without which gres_rooms() finds none. It takes no memory.
 bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use);
 
+/// Of the group's device, for a shared kind; 0 if a job has the whole GPU.
+std::uint64_t free_shares(const NodeInfo& node, const model::GresPool& pool, const model::GresGroup& group,
+                          const NodeUse& use);
+
 /// How many of a device's free shares the job can use. Those of one task lie on one device.
 std::uint64_t usable_shares(const Demand& demand, const model::GresRequest& wish, std::uint64_t free);
 

@@ -242,6 +242,7 @@ class SharePicker {
       std::stable_sort(candidates_.begin() + first, candidates_.end(), [](const Candidate& a, const Candidate& b) {
         return a.free * b.group->count > b.free * a.group->count;
       });
+    if (d_.fullest_device) std::ranges::stable_sort(candidates_, {}, &Candidate::free);
   }
 
   void take(const Candidate& from, std::uint64_t shares) {

@@ -8,6 +8,7 @@
 #include "sched/select/distribute.hpp"
 #include "sched/select/gpu_cores.hpp"
 #include "sched/select/required_cpus.hpp"
+#include "sched/select/shard_packing.hpp"
 #include "sched/select/topology.hpp"
 
 namespace flurm::sched {
@@ -249,8 +250,24 @@ bool Placer::attempt_node_counts(const Attempt& a, Holding& holding) {
   return false;
 }
 
+bool Placer::attempt_packed(const Attempt& a, Holding& holding) {
+  constexpr std::size_t kTriesMax = 16;
+  Demand packed = a.demand;
+  packed.fullest_device = true;
+  std::size_t tries = 0;
+  for (const NodeIndex node : least_waste_first(cluster_, a.usage, packed, a.nodes)) {
+    if (is_unfit(a, node)) continue;
+    Bitmap one(cluster_.size());
+    one.set(node);
+    if (attempt_on({packed, one, nullptr, a.usage, a.partition, a.user, false, true}, holding)) return true;
+    if (++tries == kTriesMax) break;
+  }
+  return false;
+}
+
 bool Placer::attempt(const Attempt& a, Holding& holding) {
   if (!a.demand.node_counts.empty()) return attempt_node_counts(a, holding);
+  if (packs_shards_ && !a.nodes_only && !a.required && may_be_packed(a.demand) && attempt_packed(a, holding)) return true;
   return a.demand.unit == Unit::node ? attempt_by_weight(a, holding) : attempt_on(a, holding);
 }
 

@@ -60,6 +60,9 @@ class Placer {
   /// Cores, as Cluster::all_cores(), that no job may share with their holders. Until the next call; empty for none.
   void protect(std::vector<Word> cores) { protected_ = std::move(cores); }
 
+  /// ShardPlacement=pack, until the next call.
+  void pack_shards(bool packs) { packs_shards_ = packs; }
+
   /// The same on `nodes`, without asking why it fails.
   bool fits(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Holding& holding);
 
@@ -98,6 +101,7 @@ class Placer {
                      Holding& holding);
   bool attempt(const Attempt& attempt, Holding& holding);
   bool attempt_node_counts(const Attempt& attempt, Holding& holding);
+  bool attempt_packed(const Attempt& attempt, Holding& holding);
   bool attempt_by_weight(const Attempt& attempt, Holding& holding);
   bool attempt_on(const Attempt& attempt, Holding& holding);
   /// Cores near devices are tried first, where they matter. `fit`: without_unfit(), once it was needed.
@@ -155,6 +159,7 @@ class Placer {
   const Usage *watched_ = nullptr, *also_watched_ = nullptr;
   const Barred* barred_ = nullptr;
   std::vector<Word> protected_;
+  bool packs_shards_ = false;
   std::array<Kept, 2> kept_;  // by Near
   /// By user too, where that matters.
   using AllKeptForOne = std::map<std::tuple<const Demand*, std::uint32_t, Taken, Near>, KeptForOne>;

@@ -97,7 +97,7 @@ void Inventory::update_use(const View& view, TimeS now) {
 }
 
 std::vector<Timeline> Inventory::predicted_timelines(const std::function<TimeS(const model::Job&)>& predicted_end,
-                                                     TimeS now) const {
+                                                     const Bitmap& firm, TimeS now) const {
   std::vector<std::vector<HeldShare>> by_node(cluster_->size());
   for (const auto& [id, held] : held_) {
     const TimeS until = std::max(expected_end(predicted_end(*last_.active.find(id)), held.until, now), now + 1);
@@ -107,7 +107,7 @@ std::vector<Timeline> Inventory::predicted_timelines(const std::function<TimeS(c
   std::vector<Timeline> lines;
   lines.reserve(by_node.size());
   for (NodeIndex node = 0; node < by_node.size(); ++node)
-    lines.push_back(make_timeline(*cluster_, node, by_node[node]));
+    lines.push_back(firm.test(node) ? timelines_[node] : make_timeline(*cluster_, node, by_node[node]));
   return lines;
 }
 
@@ -139,7 +139,10 @@ bool Inventory::same_cluster(const View& view) {
         usable_.clear(node);
     }
   });
-  if (same && !same_weights) cluster_->weigh(view);
+  if (same && !same_weights) {
+    cluster_->weigh(view);
+    for (std::uint32_t& version : versions_) ++version;
+  }
   return same;
 }
 
@@ -155,6 +158,7 @@ void Inventory::rebuild(const View& view) {
   licenses_ = LicensePool(cluster_->licenses());
   on_node_.assign(cluster_->size(), {});
   timelines_.assign(cluster_->size(), {});
+  versions_.assign(cluster_->size(), 0);
   first_end_.assign(cluster_->size(), kNever);
   known_until_.assign(cluster_->size(), kNever);
   no_end_before_ = kNever;
@@ -212,6 +216,7 @@ void Inventory::touch_outdated(TimeS now) {
 
 void Inventory::recount(NodeIndex node, TimeS now) {
   recounted_.set(node);
+  ++versions_[node];
   usage_->clear(node);
   of_node_.clear();
   first_end_[node] = known_until_[node] = kNever;

@@ -59,9 +59,12 @@ class Inventory {
   /// The same, for a pass to add() to: without what the pass before has added. Costs what has changed since.
   Usage& lend_usage();
   const std::vector<Timeline>& timelines() const { return timelines_; }
-  /// The timelines if each job ended at `predicted_end`. A job that is overdue takes half of its remaining time.
+  /// By node; it changes with the timeline, and with the order in which nodes are chosen.
+  const std::vector<std::uint32_t>& versions() const { return versions_; }
+  /// The timelines if each job ended at `predicted_end`, except on the `firm` nodes. A job that is overdue takes half
+  /// of its remaining time.
   std::vector<Timeline> predicted_timelines(const std::function<TimeS(const model::Job&)>& predicted_end,
-                                            TimeS now) const;
+                                            const Bitmap& firm, TimeS now) const;
   /// What a job of the view's active ones holds, and until when by its time limit.
   const Holding& holding(JobId job) const { return held_.at(job.v).holding; }
   TimeS held_until(JobId job) const { return held_.at(job.v).until; }
@@ -109,6 +112,7 @@ class Inventory {
   std::unique_ptr<Usage> usage_, lent_;
   Bitmap recounted_;  // since lend_usage()
   std::vector<Timeline> timelines_;
+  std::vector<std::uint32_t> versions_;
   LicensePool licenses_;
   std::unordered_map<std::uint32_t, std::uint32_t> running_tasks_;
 

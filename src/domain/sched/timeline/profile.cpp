@@ -120,6 +120,20 @@ void Profile::reserve(const Holding& holding, TimeS from, TimeS until) {
   }
 }
 
+void Profile::reserve_whole(const Holding& holding, TimeS from, TimeS until) {
+  Holding whole{.partition = holding.partition,
+                .sharing = holding.sharing,
+                .whole_node = true,
+                .user_exclusive = holding.user_exclusive,
+                .whole_units = holding.whole_units,
+                .user = holding.user,
+                .label = holding.label};
+  whole.shares.reserve(holding.shares.size());
+  for (const Share& share : holding.shares)
+    whole.shares.push_back({share.node, share.cpus, share.memory_mib, CoreSet(cluster_.cores(share.node))});
+  reserve(whole, from, until);
+}
+
 void Profile::add_wall(NodeIndex node, TimeS from, TimeS until) {
   walls_.resize(running_.size());
   std::vector<std::pair<TimeS, TimeS>>& walls = walls_[node];
@@ -150,16 +164,27 @@ TimeS Profile::earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::i
   return kNever;
 }
 
-Profile::Bounds Profile::bounds_of_running(const std::vector<NodeNeed>& needs) const {
+Profile::Bounds Profile::bounds_of_running(std::vector<NodeNeed> needs) const {
   const std::size_t words = (running_.size() + 63) / 64;
-  Bounds bounds;
-  bounds.times.assign(words * 64, kNever);
+  constexpr std::size_t kNeedsMax = 256;
+  if (memory_ && memory_->by_needs.size() > kNeedsMax) memory_->by_needs.clear();
+  for (NodeNeed& need : needs)
+    for (GresNeed& gres : need.gres)
+      for (std::string_view* text : {&gres.name, &gres.type})
+        if (memory_) *text = *memory_->names.emplace(*text).first;
+  Memory::Known fresh;
+  auto& [bounds, versions] = memory_ ? memory_->by_needs[needs] : fresh;
+  bounds.times.resize(words * 64, kNever);
   for (NodeIndex node = 0; node < running_.size(); ++node) {
+    if (!versions.empty() && versions[node] == memory_->versions[node]) continue;
     const std::vector<Timeline::Step>& steps = running_[node].steps;
     const NodeNeed& need = needs[cluster_.node(node).kind];
     const auto first = std::ranges::find_if(steps, [&](const Timeline::Step& step) { return fits(step, node, need); });
-    if (first != steps.end()) bounds.times[node] = first->from;
+    bounds.times[node] = first != steps.end() ? first->from : kNever;
   }
+  if (memory_) versions = memory_->versions;
+  bounds.least_of_8.clear();
+  bounds.least_of_64.clear();
   for (std::size_t eight = 0; eight < words * 8; ++eight)
     bounds.least_of_8.push_back(least_of_eight(bounds.times, eight));
   for (std::size_t word = 0; word < words; ++word)

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -50,24 +52,37 @@ Timeline make_timeline(const Cluster& cluster, NodeIndex node, std::vector<HeldS
 /// shared between passes; only the nodes that are touched are copied.
 class Profile {
  public:
-  Profile(const Cluster& cluster, const std::vector<Timeline>& running)
-      : cluster_(cluster), words_(cluster.words()), running_(running), changed_(running.size()) {}
+  struct Bounds {
+    std::vector<TimeS> times;                    ///< by node
+    std::vector<TimeS> least_of_8, least_of_64;  ///< of so many in a row; 64 are a word of a Bitmap
+    std::size_t version = 0;
+  };
+  /// What not_before() has found of the running jobs, for later profiles.
+  struct Memory {
+    struct Known {
+      Bounds bounds;
+      std::vector<std::uint32_t> versions;
+    };
+    std::vector<std::uint32_t> versions;  ///< of the running timelines, as Inventory::versions()
+    std::map<std::vector<NodeNeed>, Known> by_needs;
+    std::set<std::string, std::less<>> names;  ///< that those refer to
+  };
+
+  Profile(const Cluster& cluster, const std::vector<Timeline>& running, Memory* memory = nullptr)
+      : cluster_(cluster), words_(cluster.words()), running_(running), changed_(running.size()), memory_(memory) {}
 
   /// Something that is held from the beginning on.
   void hold(const Holding& holding, TimeS until);
   /// Something that will be held.
   void reserve(const Holding& holding, TimeS from, TimeS until);
+  /// The same, but no other job can be on its nodes meanwhile, so what it holds there need not be kept.
+  void reserve_whole(const Holding& holding, TimeS from, TimeS until);
   /// A reserve() touches the node in that time.
   bool reserved(NodeIndex node, TimeS from, TimeS until) const;
 
   /// Earliest time ≥ `from` from which the node has what is needed for `duration_s`; kNever when there is none.
   /// O(steps of the node) as long as nothing is reserved on it.
   TimeS earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const;
-  struct Bounds {
-    std::vector<TimeS> times;                    ///< by node
-    std::vector<TimeS> least_of_8, least_of_64;  ///< of so many in a row; 64 are a word of a Bitmap
-    std::size_t version = 0;
-  };
   /// For each node a time before which earliest() finds nothing from `now` on, which is the same in all calls. `needs`:
   /// by NodeInfo::kind. It is kept for all jobs that need as many cores and devices for about as long, so that a search
   /// passes over most nodes without reading their timelines.
@@ -103,6 +118,8 @@ class Profile {
   };
   /// All that is held at any moment of that time, put into `usage`.
   Filled fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const;
+  /// From when on nothing is held there.
+  TimeS idle_from(NodeIndex node) const { return line(node).steps.back().from; }
   /// The node's last change at or before `time`; 0 if it has none.
   TimeS last_change(NodeIndex node, TimeS time) const;
   /// The first change on any of `nodes` after `after`; kNever when there is none.
@@ -115,7 +132,7 @@ class Profile {
   bool fits(const Timeline::Step& step, NodeIndex node, const NodeNeed& need) const {
     return fits(step.free_cores, step.use, node, need);
   }
-  Bounds bounds_of_running(const std::vector<NodeNeed>& needs) const;
+  Bounds bounds_of_running(std::vector<NodeNeed> needs) const;
   void add_wall(NodeIndex node, TimeS from, TimeS until);
   /// Makes a step begin at `time`; returns it.
   std::size_t split(Timeline& line, TimeS time) const;
@@ -124,6 +141,7 @@ class Profile {
   std::size_t words_;
   const std::vector<Timeline>& running_;
   std::vector<std::unique_ptr<Timeline>> changed_;  // null: as running_
+  Memory* memory_;
   std::vector<NodeIndex> touched_;                  // by each change in turn
   std::vector<std::vector<std::pair<TimeS, TimeS>>> walls_;  // by node, once there is one: when it is reserved whole, sorted
   struct BoundsOfNeeds {

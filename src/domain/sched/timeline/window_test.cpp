@@ -47,11 +47,11 @@ RC_GTEST_PROP(WindowProperty, ABackfillThatHasSearchedBeforeFindsWhatANewOneFind
   Profile profile(cluster, inventory.timelines());
   Reservations reservations(w.view.reservations, cluster, w.now);
   Placer keeping(cluster), plain(cluster);
-  const auto backfill = [&](Placer& placer) {
-    return Backfill(cluster, inventory.usable(), placer, profile, reservations, inventory.usage(), w.now,
-                    inventory.known_until());
+  const auto backfill = [&](Placer& placer, KeptPlan& plan) {
+    return Backfill(inventory, placer, profile, reservations, inventory.usage(), plan, w.now);
   };
-  Backfill slots = backfill(keeping);
+  KeptPlan kept;
+  Backfill slots = backfill(keeping, kept);
   std::size_t kind = 0;
   std::int64_t duration_s = 600;
   for (int left = pick(1, 60); left > 0; --left) {
@@ -61,11 +61,12 @@ RC_GTEST_PROP(WindowProperty, ABackfillThatHasSearchedBeforeFindsWhatANewOneFind
     if (pick(0, 3) == 0) duration_s = 600 * pick<std::int64_t>(1, 12);
     for (NodeIndex node = 0; node < nodes; ++node)
       RC_ASSERT(profile.past_walls(node, w.now, duration_s).v <= profile.earliest(node, {}, w.now, duration_s).v);
-    const auto expected = backfill(plain).find(claim, duration_s, false), got = slots.find(claim, duration_s, false);
+    KeptPlan unused;
+    const auto expected = backfill(plain, unused).find(claim, {duration_s}), got = slots.find(claim, {duration_s});
     RC_ASSERT(got.has_value() == expected.has_value());
     if (!got || !expected) continue;
     RC_ASSERT(got->start.v == expected->start.v);
-    RC_ASSERT(cores_of(got->holding) == cores_of(expected->holding));
+    RC_ASSERT(cores_of(got->resources()) == cores_of(expected->resources()));
     slots.take(*got, duration_s);
   }
 }

@@ -65,6 +65,7 @@ struct Demand {
   bool enforce_binding = false;   // cores lie near devices or the job does not start
   bool all_threads = false;       // CPUs per GPU override CR_ONE_TASK_PER_CORE
   bool shares_span_devices = false, least_loaded_device = false, one_task_per_device = false;  // of shared kinds
+  bool fullest_device = false;    // likewise: the fullest one that has room
 
   // with whom
   Sharing sharing = Sharing::cores;

@@ -103,6 +103,7 @@ struct BackfillCount {
   std::uint32_t tried = 0;   // searches for a place and a time
   std::uint32_t places = 0;  // found by these, for now or for later
   bool ended_early = false;  // the remaining jobs could not have changed the result
+  std::uint32_t kept = 0;    // of the places, taken over from the last cycle
   bool operator==(const BackfillCount&) const = default;
 };
 
@@ -142,6 +143,7 @@ struct Forecast {
   std::uint32_t cpus = 0;
   std::vector<JobId> preempted;  // running jobs that would give way to it, at once
   bool is_reserved = true;       // false: later jobs may take these nodes
+  bool is_predicted = false;     // planned with predicted run times, so jobs that run longer delay it
 };
 Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now);
 

@@ -81,6 +81,7 @@ void end_quarantine(ClusterState& state, NodeId id) {
       return add_event(state, health, Event::Kind::quarantine, "Stays in quarantine: it has returned twice already.");
     ++health.returns;
     health.returned_at = state.now;
+    recovery::forget_evidence(health);  // or note_undrain() takes this for an administrator's resume
     add_event(state, health, Event::Kind::resume, "Returned to service, because it passed its check.");
   });
   if (state.node(id)->health->stage == Stage::in_service) undrain(state, id);
@@ -283,7 +284,7 @@ void note_undrain(ClusterState& state, Node& node) {
       health.check_postponed_at = state.now;
       return;
     }
-    if (stage != Stage::in_service || health.is_reported) {
+    if (stage != Stage::in_service || health.is_reported || !recovery::suspicion(node, state.now).empty()) {
       add_event(state, health, Event::Kind::resume, "Resumed. Earlier failures no longer count.");
       health.returns = 0;
     }

@@ -163,6 +163,12 @@ bool requests_license_choice(const Job& job, std::string_view choice) {
   return alternatives.empty() ? choice.empty() : std::ranges::count(alternatives, choice) != 0;
 }
 
+std::uint32_t predicted_run_s(const ClusterState& state, const Job& job) {
+  const model::RunHistory* history = state.run_history.find(job.request->user_id);
+  const std::optional<std::int64_t> predicted = history ? history->predict_s(job.time_limit) : std::nullopt;
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(predicted.value_or(kNoVal32), 1, kNoVal32));
+}
+
 /// The job, or the task that is split off for it, has its nodes now. 0 when it cannot start.
 JobId start_job(ClusterState& state, const Schedule::Start& start, bool is_check = false) {
   const Job* found = state.job(start.job);
@@ -237,6 +243,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start, bool is_check
     if (start.time_limit != kNoVal32) job.time_limit = std::min(job.time_limit, start.time_limit);
     // Without a limit Slurm shows an end a year away.
     job.end_time = state.now + (job.time_limit == kInfinite32 ? 365 * 24 * 3600 : std::int64_t{job.time_limit} * 60);
+    if (state.format >= model::kJudgesNodes) job.predicted_s = predicted_run_s(state, job);
     job.exit_code = job.derived_exit_code = 0;
     job.launched = false;
     job.next_step = 0;
