@@ -13,6 +13,7 @@ flurm_find_module(LZ4 NAME liblz4 MODULES liblz4 VERSION 1.9.3 DEB liblz4-dev RP
 flurm_find_module(HWLOC NAME hwloc MODULES hwloc VERSION 2.4 DEB libhwloc-dev RPM hwloc-devel)
 flurm_find_module(SYSTEMD NAME libsystemd MODULES libsystemd VERSION 249 DEB libsystemd-dev RPM systemd-devel)
 flurm_find_module(SQLITE NAME SQLite MODULES sqlite3 VERSION 3.34 DEB libsqlite3-dev RPM sqlite-devel)
+flurm_find_module(NCURSES NAME ncurses MODULES ncursesw VERSION 6.2 DEB libncurses-dev RPM ncurses-devel)
 flurm_find_files(JSON NAME "JSON for Modern C++" HEADER nlohmann/json.hpp VERSION 3.10 DEB nlohmann-json3-dev RPM json-devel
   VERSION_FILES nlohmann/detail/abi_macros.hpp VERSION_MACROS NLOHMANN_JSON_VERSION_MAJOR NLOHMANN_JSON_VERSION_MINOR)
 flurm_find_files(CLI11 NAME CLI11 HEADER CLI/CLI.hpp VERSION 2.1 DEB libcli11-dev RPM cli11-devel

@@ -26,7 +26,7 @@ if(FLURM_FUZZ)
   # One program for all parsers of texts, of as few files as it takes: each is compiled a second time for it.
   set(parsers domain/sched/types/features common/http/request node/noded/jobs/container_config
               accounting/dbd/slurmdbd/slurm_archive accounting/store/archive accounting/store/columns
-              accounting/store/select_list domain/sched/types/extra_constraints)
+              accounting/store/select_list domain/sched/types/extra_constraints domain/translate/sbatch_options)
   list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   add_executable(fuzz_texts fuzz_texts.cpp ${parsers})
   target_link_libraries(fuzz_texts PRIVATE flurm_conf flurm_workload)

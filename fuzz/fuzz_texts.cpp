@@ -24,6 +24,7 @@
 #include "sched/types/extra_constraints.hpp"
 #include "sched/types/features.hpp"
 #include "store/archive.hpp"
+#include "translate/sbatch_options.hpp"
 #include "workload/accounts.hpp"
 #include "workload/jobs.hpp"
 #include "workload/reservations.hpp"
@@ -184,6 +185,7 @@ void directives(std::string_view text) {
   std::ignore = conf::read_retry_directives(text);
   std::ignore = conf::read_retry_variable(text, options);
   std::ignore = conf::parse_retry_default(text);
+  std::ignore = ctld::parse_sbatch_options(text);
 }
 
 using Parser = void (*)(std::string_view);

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ABOUT = {
-    "flurm": "administer a FLURM cluster",
+    "flurm": "explain jobs, and watch and administer a FLURM cluster",
     "flurmctld": "FLURM controller, a replacement for slurmctld",
     "flurmnd": "FLURM node daemon, a replacement for slurmd",
     "flurmdbd": "FLURM accounting daemon, a replacement for slurmdbd",
@@ -35,25 +35,16 @@ def page(name: str, section: int, version: str, body: list[str], see_also: str) 
                       ".PP\nThe full manual is in share/doc/flurm under the installation prefix (usually /usr).\n"])
 
 
-def classic_layout(text: str) -> str:
-    """Converts the help of CLI11 2.5 and later to the layout of earlier versions."""
-    if "\nOPTIONS:\n" not in text:
-        return text
-    about, rest = re.sub(r" +\n", "\n", text).split("\n\nflurm ", 1)
-    rest = re.sub(r"\n  (-\w,)? {5,8}--", r"\n  \1--", rest).replace("\nSUBCOMMANDS:", "\nSubcommands:")
-    return " ".join(about.split()) + "\nUsage: flurm " + rest
-
-
 def help_of(program: Path, *command: str) -> tuple[str, list[str], list[str]]:
-    """What -h prints: the line before "Usage:", what follows that word, and the rest."""
+    """What -h prints: the text before "Usage:", what follows that word, and the rest."""
     done = subprocess.run([program, *command, "-h"], stdout=subprocess.PIPE, text=True, check=True,
                           env={"HOME": "~"})  # the builder's own is in defaults
-    lines = classic_layout(done.stdout).rstrip().split("\n")
+    lines = done.stdout.rstrip().split("\n")
     begin = next(i for i, line in enumerate(lines) if line.startswith("Usage: "))
     end = begin + 1
     while end < len(lines) and re.match(r" {7}\S", lines[end]):
         end += 1
-    return lines[0], [line[len("Usage: "):] for line in lines[begin:end]], lines[end:]
+    return " ".join(lines[:begin]), [line[len("Usage: "):] for line in lines[begin:end]], lines[end:]
 
 
 def described(lines: list[str]) -> Iterator[str]:
@@ -75,16 +66,13 @@ def daemon_page(program: Path, version: str) -> str:
 def commands(program: Path, *command: str) -> Iterator[str]:
     """One part for each command that does something, those of a group one after the other."""
     about, usage, rest = help_of(program, *command)
-    if "Subcommands:" in rest:
-        for line in rest[rest.index("Subcommands:") + 1:]:
+    if usage[0].endswith(" COMMAND"):
+        for line in rest[:rest.index("Options:")]:
             if item := ITEM.fullmatch(line):
-                yield from commands(program, *command, item[1].split(", ")[-1])  # of several names, one
+                yield from commands(program, *command, item[1])
         return
-    yield f".SS {roff(usage[0].replace('[OPTIONS] ', '').replace(' [OPTIONS]', ''))}\n{roff(about)}"
-    # As CLI11 writes them.
-    types = re.compile(r"(?: TEXT| REQUIRED| (?:Excludes|Needs):(?: --\S+)+|:INT in \[.*?\]|:FILE)+ *")
-    own = (types.sub("  ", line).rstrip() for line in rest if line[:1] == " " and "-h,--help" not in line)
-    yield from described([line for line in own if line not in usage[0].replace("[", "  ").replace("]", "")])
+    yield f".SS {roff(usage[0].replace(' [OPTIONS]', ''))}\n{roff(about)}"
+    yield from described([line for line in rest if line[:1] == " " and "-h,--help" not in line])
 
 
 def tool_page(program: Path, version: str) -> str:

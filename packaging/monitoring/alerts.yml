@@ -18,6 +18,22 @@ groups:
         annotations:
           summary: "{{ $value }} FLURM nodes are down"
 
+      - alert: FlurmNodesDrained
+        expr: max(sum by (instance) (flurm_nodes_in_state{state=~"drained|draining"})) > 0.1 * max(flurm_nodes_total)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} FLURM nodes are drained: see sinfo -R and flurm report nodes"
+
+      - alert: FlurmGpusIdleInJobs
+        expr: sum(max by (partition) (flurm_partition_idle_allocated_gpus)) > 0.25 * max(flurm_gpus{state="allocated"})
+        for: 1h
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $value }} allocated GPUs are idle"
+
       - alert: FlurmJobBacklog
         expr: flurm_jobs_pending > 10000
         for: 15m

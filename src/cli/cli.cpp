@@ -1,4 +1,4 @@
-// cli/cli.cpp — commands and their options, handed to the functions that do the work. CLI11 stays in this file.
+// cli/cli.cpp — commands and their options, handed to the functions that do the work. See also help.cpp.
 #include "cli/cli.hpp"
 
 #include <cstdio>
@@ -11,6 +11,8 @@
 #include "cli/config_check.hpp"
 #include "cli/config_plan.hpp"
 #include "cli/control.hpp"
+#include "cli/drain.hpp"
+#include "cli/help.hpp"
 #include "cli/history.hpp"
 #include "cli/layout.hpp"
 #include "cli/local.hpp"
@@ -20,8 +22,10 @@
 #include "cli/simulate/command.hpp"
 #include "cli/site.hpp"
 #include "cli/support_bundle.hpp"
+#include "cli/top/command.hpp"
 #include "cli/upgrade.hpp"
 #include "cli/web.hpp"
+#include "cli/where.hpp"
 #include "version/version.hpp"
 
 namespace flurm::cli {
@@ -117,7 +121,7 @@ void cluster_commands(CLI::App& app, int& status) {
   order("reset-time", "move the cluster's time back to the present, after a wrong clock has put it ahead", false);
 
   auto* trace = cluster->add_subcommand("trace", "log all consensus events and messages, regardless of the log level");
-  trace->add_option("STATE", name)->required()->check(CLI::IsMember({"on", "off"}));
+  trace->add_option("STATE", name, "on or off")->required()->check(CLI::IsMember({"on", "off"}));
   trace->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
   trace->callback([&] { status = report(trace_controllers(options, name == "on")); });
   skip_entry_command(*cluster, status);
@@ -144,18 +148,21 @@ void cluster_commands(CLI::App& app, int& status) {
 /// `flurm drain`, `flurm resume`, `flurm upgrade`, `flurm versions`.
 void administration_commands(CLI::App& app, int& status) {
   static ClusterOptions options;
-  static std::string reason;
   const auto add = [&](const char* name, const char* what) {
     auto* command = app.add_subcommand(name, what);
     command->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
     return command;
   };
-  auto* drain = add("drain", "disable job submission; pending and running jobs are not affected");
-  drain->add_option("REASON", reason, "message for users who try to submit a job");
-  drain->callback([&] { status = order_and_print(options.local_dir, "/api/drain", {{"reason", reason}}); });
-  add("resume", "enable job submission after 'flurm drain'")->callback([&] {
-    status = order_and_print(options.local_dir, "/api/resume", {});
-  });
+  static DrainOptions draining;
+  auto* drain = app.add_subcommand("drain", "disable job submission for the whole cluster; queued jobs go on");
+  drain->add_option("REASON", draining.argument, "the same as --reason");
+  drain->add_option("--reason", draining.reason, "message for users who try to submit a job")->excludes("REASON");
+  drain->callback([&] { status = disable_submission(draining); });
+  auto* resume = app.add_subcommand("resume", "enable job submission after 'flurm drain'");
+  resume->add_option("NODES", draining.argument)->group("");
+  resume->callback([&] { status = enable_submission(draining); });
+  for (auto* each : {drain, resume})
+    each->add_option("--dir", draining.local_dir, "directory of a local cluster")->type_name("DIR");
   static UpgradeOptions upgrade;
   auto* replace = app.add_subcommand("upgrade", "upgrade the running controllers, or a node daemon, in place");
   replace->add_option("BINARY", upgrade.program,
@@ -217,15 +224,24 @@ void observing_commands(CLI::App& app, int& status) {
     return [&status, path, leader_first] { status = report(print_report(options, path, leader_first)); };
   };
   auto* explain = add(app, "explain", "explain why a job is pending or failed, and how it used its resources");
-  explain->add_option("JOB", job, "job ID, such as 12, 12_3 or 12+1");
+  explain->add_option("JOB", job, "job ID, such as 12, 12_3 or 12+1 (default: a summary of all your jobs)");
   static std::string explained_node;
   explain->add_option("--node", explained_node, "show this node's health and the latest attempts of jobs on it instead")
       ->type_name("NAME")
       ->excludes("JOB");
-  explain->callback([&] {
-    if (job.empty() && explained_node.empty()) throw CLI::RequiredError("JOB");
-    status = report(explained_node.empty() ? explain_job(options, job) : explain_node(options, explained_node));
+  explain->callback([&status, explain] {
+    status = report(!explained_node.empty()    ? explain_node(options, explained_node)
+                    : explain->count("JOB") != 0 ? explain_job(options, job)
+                                               : print_report(options, "/api/explain", false));
   });
+  auto* where = add(app, "where", "show what is free, and when a job with these sbatch options would start");
+  where->allow_extras()->callback(
+      [&status, where] { status = report(print_availability(options, where->remaining())); });
+  static TopOptions top;
+  auto* live = app.add_subcommand("top", "watch jobs and nodes in the terminal");
+  live->add_flag("--all", top.shows_all, "begin with the jobs of all users");
+  live->add_option("--dir", top.local_dir, "directory of a local cluster")->type_name("DIR");
+  live->callback([&] { status = report(run_top(top)); });
   static WebCommand web;
   auto* link = app.add_subcommand("web", "print a link that signs you in to the web UI");
   link->add_option("--dir", web.local_dir, "directory of a local cluster")->type_name("DIR");
@@ -400,6 +416,7 @@ void history_commands(CLI::App& app, int& status) {
   add_where(state);
   auto* at =
       state->add_option("--at", options.at, "time of the state: 2026-11-21T10:00:00 (local time), or Unix seconds");
+  at->type_name("TIME");
   state->add_option("--index", options.index, "print the state after this log entry")->excludes(at);
   state->callback([&] { status = report(state_at(options)); });
 
@@ -414,7 +431,7 @@ void simulate_command(CLI::App& app, int& status) {
   const auto option = [&](const char* name, const char* type, auto& value, const char* description) {
     return command->add_option(name, value, description)->type_name(type);
   };
-  auto* jobs = option("--jobs", "FILE", options.jobs, "output of 'sacct -P', or an SWF trace; may be compressed");
+  auto* jobs = option("--jobs", "FILE", options.jobs, "output of 'sacct -P' or '--json', or an SWF trace, also packed");
   auto* accounting = command->add_flag("--accounting", options.accounting,
                                        "get jobs, accounts and reservations from flurmdbd or slurmdbd");
   auto* queue = command->add_flag("--queue", options.queue, "simulate the running cluster's current jobs");
@@ -459,8 +476,9 @@ void config_plan_command(CLI::App& config, int& status) {
 }  // namespace
 
 int run(int argc, char** argv) {
-  CLI::App app{"flurm: administration tool of the FLURM workload manager", "flurm"};
-  app.set_version_flag("-V,--version", std::string(version_with_commit()));
+  CLI::App app{"flurm: the FLURM workload manager's own commands, beside those of Slurm", "flurm"};
+  use_own_help(app);
+  app.set_version_flag("-V,--version", std::string(version_with_commit()))->description("print the version");
   app.require_subcommand(1);
   int status = 0;
 
@@ -486,6 +504,7 @@ int run(int argc, char** argv) {
   migrate_commands(app, status);
   history_commands(app, status);
   support_bundle_command(app, status);
+  if (const auto ended = check_command(app, {argv + 1, argv + argc})) return *ended;
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -8,7 +8,6 @@
 #include "auth/munge.hpp"
 #include "auth/request_credential.hpp"
 #include "auth/sack.hpp"
-#include "http_client/client.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -22,13 +21,15 @@ constexpr std::string_view kApiDisabled =
     "this command needs the HTTP API, which is disabled (HttpPort=0 in flurm.conf)";
 
 Result<http_client::Response> send_to(const Site& site, const std::string& host, const http_client::Request& request,
-                                      std::chrono::seconds timeout, std::size_t body_max) {
+                                      std::chrono::seconds timeout, std::size_t body_max,
+                                      http_client::Interruption* interruption = nullptr) {
   const conf::WebOptions& web = site.web;
   const std::string& name = web.server_name.empty() ? host : web.server_name;
   http_client::Client client({.origin = http_client::origin_of(name, site.http_port, web.uses_tls()),
                               .connect_timeout = kQueryTimeout,
                               .io_timeout = timeout,
                               .response_bytes_max = body_max,
+                              .interruption = interruption,
                               .ca_file = web.ca_file,
                               .server_name = web.server_name,
                               .server_address = host});
@@ -44,6 +45,11 @@ std::string error_of(const http_client::Response& answer) {
 Result<std::string> credential_for(const Site& site, const auth::RequestText& request) {
   if (site.sack_sockets.empty()) return auth::sign_request(auth::Munge(site.munge_socket), request);
   return auth::sign_request(auth::SackClient(site.sack_sockets), request);
+}
+
+Result<std::string> authorization_to_read(const Site& site, const std::string& path) {
+  const char* token = std::getenv("SLURM_JWT");
+  return token && *token ? std::string("Bearer ") + token : credential_for(site, {"GET", path, ""});
 }
 
 }  // namespace
@@ -86,22 +92,32 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
               unreached.empty() ? "none is configured" : unreached);
 }
 
-Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user) {
+Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user,
+                              http_client::Interruption* interruption) {
   if (site.http_port == 0) return fail(Errc::einval, "{}", kApiDisabled);
-  const char* token = std::getenv("SLURM_JWT");
   std::string unreached;
   for (const std::string& host : site.hosts) {
     http_client::Request request{.target = path + query};
     if (as_user) {
-      FLURM_TRY(request.authorization,
-                token && *token ? std::string("Bearer ") + token : credential_for(site, {"GET", path, ""}));
+      FLURM_TRY(request.authorization, authorization_to_read(site, path));
     }
-    auto answer = send_to(site, host, request, as_user ? kCommandTimeout : kQueryTimeout, 64 * kPageMax);
+    auto answer = send_to(site, host, request, as_user ? kCommandTimeout : kQueryTimeout, 64 * kPageMax, interruption);
     if (answer && (answer->status == 200 || (answer->status == 503 && path == "/health"))) return std::move(answer->body);
     if (answer && answer->status != kMisdirected) return fail(Errc::error, "{}", error_of(*answer));
     unreached += (unreached.empty() ? "" : "; ") + (answer ? error_of(*answer) : answer.error().text);
   }
   return fail(Errc::communications_connection, "no controller is responding: {}", unreached);
+}
+
+Error follow_stream(const Site& site, const std::string& host, const std::string& path,
+                    const std::function<bool(std::string_view)>& receive, http_client::Interruption& interruption) {
+  constexpr std::chrono::seconds kSilence{25};  // the controller sends something every ten seconds
+  const auto authorization = authorization_to_read(site, path);
+  if (!authorization) return authorization.error();
+  const auto answer = send_to(site, host, {.target = path, .authorization = *authorization, .on_stream = receive},
+                              kSilence, kPageMax, &interruption);
+  if (!answer) return answer.error();
+  return {Errc::closed, answer->status == 200 ? "the controller closed the connection" : error_of(*answer)};
 }
 
 Result<Fields> read_fields(const std::string& text) {

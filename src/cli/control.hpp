@@ -6,6 +6,7 @@
 
 #include "base/result.hpp"
 #include "cli/site.hpp"
+#include "http_client/client.hpp"
 
 namespace flurm::cli {
 
@@ -24,7 +25,12 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
 
 /// A page of the first controller that has it; also one that says that the cluster does not work. `query`: empty, or with
 /// its "?". `as_user`: signed like an order. Errors: what the controller said; communications_connection.
-Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user);
+Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user,
+                              http_client::Interruption* interruption = nullptr);
+
+/// Passes on a stream of one controller, in the user's name, while `receive` returns true. Returns why it ended.
+Error follow_stream(const Site& site, const std::string& host, const std::string& path,
+                    const std::function<bool(std::string_view)>& receive, http_client::Interruption& interruption);
 
 /// The members of a JSON object. Errors: corrupt.
 Result<Fields> read_fields(const std::string& json);

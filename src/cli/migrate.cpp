@@ -57,20 +57,24 @@ void print_migration(const MigrationStatus& s) {
   row("failure", s["/failure"]);
   row("trouble", s["/trouble"]);
   if (s["/mode"] == "standalone") return;
+  const auto counted = [&](const char* key, const char* noun) {
+    return s[key] + " " + noun + (s[key] == "1" ? "" : "s");
+  };
   row("Slurm",
       fmt::format("{} at {} {}", s["/slurm/release"], s["/slurm/address"],
-                  s["/slurm/answers"] == "true" ? "has " + s["/slurm/jobs"] + " job(s)" : "is not responding"));
-  row("FLURM", fmt::format("on port {} has {} job(s), and forwarded {} request(s)", s["/port"], s["/own_jobs"],
-                           s["/forwarded"]));
+                  s["/slurm/answers"] == "true" ? "has " + counted("/slurm/jobs", "job") : "is not responding"));
+  row("FLURM", fmt::format("on port {} has {}, and forwarded {}", s["/port"], counted("/own_jobs", "job"),
+                           counted("/forwarded", "request")));
   row("partitions", fmt::to_string(fmt::join(s.list("/partitions"), ",")));
   row("given nodes", s["/given_nodes"]);
   row("held nodes", s["/held_nodes"]);
   if (s["/mode"] != "shadow" && s["/held_nodes"] != s["/given_nodes"])
     row("", "FLURM manages an assigned node once Slurm's jobs on it have completed and it reports to FLURM");
-  row("copy", !s["/copy/error"].empty()
-                  ? s["/copy/error"]
-                  : fmt::format("{} job(s), {} node(s) and {} partition(s) compared: {} difference(s)", s["/copy/jobs"],
-                                s["/copy/nodes"], s["/copy/partitions"], s["/copy/difference_count"]));
+  row("copy",
+      !s["/copy/error"].empty()
+          ? s["/copy/error"]
+          : fmt::format("{}, {} and {} compared: {}", counted("/copy/jobs", "job"), counted("/copy/nodes", "node"),
+                        counted("/copy/partitions", "partition"), counted("/copy/difference_count", "difference")));
   for (const std::string& each : s.list("/copy/differences")) row("", each);
   for (const std::string& each : s.list("/copy/obstacles")) row("obstacle", each);
 }

@@ -40,7 +40,7 @@ Result<void> print_report(const ObserveOptions& options, const std::string& path
 }
 
 Result<void> explain_job(const ObserveOptions& options, const std::string& job) {
-  const std::string named = job.substr(0, job.find("_["));  // as squeue shows the tasks that wait
+  const std::string named = job.substr(0, std::min(job.find("_["), job.find("_*")));  // a whole array
   if (named.empty() || named.find_first_not_of("0123456789_+") != named.npos)
     return fail(Errc::einval,
                 "'{}' is not a valid job ID; use 12, 12_3 (array task) or 12+1 (heterogeneous job component)", job);

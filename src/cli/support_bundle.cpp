@@ -10,6 +10,7 @@
 #include <deque>
 #include <filesystem>
 #include <map>
+#include "base/plural.hpp"
 #include "cli/control.hpp"
 #include "cli/history.hpp"
 #include "cli/processes.hpp"
@@ -156,7 +157,8 @@ class Bundle {
     std::vector<conf::Diagnostic> problems;
     const std::vector<conf::Line> lines = conf::read_lines(*text, path, read_conf, problems).lines;
     add(path.filename(), redactor_.configuration(lines));
-    if (!problems.empty()) add(path.filename(), fail(Errc::einval, "{} line(s) could not be parsed", problems.size()));
+    if (!problems.empty())
+      add(path.filename(), fail(Errc::einval, "{} could not be parsed", count_text(problems.size(), "line")));
     for (const conf::Line& line : lines)
       if (conf::lower(line.pairs.front().key).ends_with("logfile")) logs_.emplace(line.pairs.front().value);
   }

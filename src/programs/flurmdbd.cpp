@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/slurm_releases.hpp"
+#include "base/plural.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
@@ -83,7 +84,8 @@ flurm::Result<void> run_export(const CommandOptions& options) {
   for (const auto& [what, count] : report.counts) fmt::print("{:<22} {}\n", what, count);
   for (const std::string& each : report.failures) fmt::print(stderr, "flurmdbd: {}\n", each);
   if (report.failures.empty()) return {};
-  return flurm::fail(flurm::Errc::error, "{} problem(s); everything else was exported", report.failures.size());
+  return flurm::fail(flurm::Errc::error, "{}; everything else was exported",
+                     flurm::count_text(report.failures.size(), "problem"));
 }
 
 flurm::Result<void> run_backup(const CommandOptions& options) {

@@ -13,7 +13,7 @@ withPage('a job appears, is explained, starts and ends without a reload', {}, as
   await page.locator('.bar.RUNNING').nth(1).waitFor();
   await page.locator('.bar.PENDING', {hasText: job}).click();
   await see('Other jobs are using the required resources');
-  await see('is using 8 CPU(s) on n[1-2]');
+  await see('is using 8 CPUs on n[1-2]');
   assert.equal(await page.locator('img').count(), 0);
   assert.equal(await page.getByRole('button', {name: 'Cancel'}).count(), 0);
   run('scancel', first);
@@ -55,6 +55,73 @@ withPage('a user signs in, holds, releases and cancels', {}, async (page, see) =
   assert.equal(shown('%T'), 'CANCELLED');
 });
 
+async function signIn(page) {
+  await page.evaluate(token => sessionStorage.setItem('token', token), run('scontrol', 'token').split('=')[1]);
+  await page.reload();
+}
+
+withPage('what can run now, and when a script would start', {}, async (page, see) => {
+  const first = submit('-wn1', '-c3', '-t60', '--wrap', 'sleep 600');
+  await signIn(page);
+  await page.getByRole('link', {name: 'Where'}).click();
+  await see('sbatch --partition=debug --ntasks=5 --time=UNLIMITED');
+  for (const [request, answer] of [['sbatch -n4', /^now$/], ['#!/bin/sh\n#SBATCH -n8\nhostname', /^by 20/], ['-n x', 'expected a number']]) {
+    await page.getByLabel('Options or script').fill(request);
+    await page.getByRole('button', {name: 'When would it start?'}).click();
+    await see(answer);
+  }
+  run('scancel', first);
+});
+
+withPage('the queue has time left and expected start, and cancels a selection', {}, async (page, see) => {
+  const jobs = [90, 60, 60].map(minutes => submit('-Jticked', '-N2', '--exclusive', `-t${minutes}`, '--wrap', 'sleep 600'));
+  const other = submit('-H', '-Jother', '--wrap', 'true'), left = () => run('squeue', '-h', '-tR,PD', '-o%i').split('\n').sort();
+  await signIn(page);
+  await see(/^1 h (29|30) min$/);
+  await see(/^in 2 h (29|30) min$/);
+  page.on('dialog', dialog => dialog.accept());
+  await page.getByLabel(`Select job ${jobs[2]}`).check();
+  await page.getByRole('button', {name: 'Cancel 1 job'}).click();
+  await page.getByRole('button', {name: 'Cancel'}).waitFor({state: 'hidden'});
+  assert.deepEqual(left(), [jobs[0], jobs[1], other].sort());
+  await page.getByLabel('Search').fill('ticked');
+  await page.getByLabel('Select all').check();
+  await page.getByRole('button', {name: 'Cancel 2 jobs'}).click();
+  await page.getByRole('button', {name: 'Cancel'}).waitFor({state: 'hidden'});
+  assert.deepEqual(left(), [other]);
+  run('scancel', other);
+});
+
+withPage("a job's page has its request and script, in the controller's time zone", {timezoneId: 'America/Los_Angeles'}, async (page, see) => {
+  const job = submit('--begin=2099-01-01T12:00', '-c2', '--wrap', 'echo "<b>hello</b>"');
+  await signIn(page);
+  await page.evaluate(id => location.hash = `job?id=${id}`, job);
+  await see('Not before 2099-01-01 12:00');
+  await see('--cpus-per-task=2');
+  await page.getByText('Script', {exact: true}).click();
+  await see('echo "<b>hello</b>"');
+  run('scancel', job);
+});
+
+withPage('a task leads to the summary of its array', {}, async (page, see) => {
+  const array = submit('-a1-3', '--wrap', 'test $SLURM_ARRAY_TASK_ID != 2');
+  await page.getByRole('link', {name: `${array}_3`}).click();
+  await see('ended as COMPLETED');
+  while (run('squeue', '-h', '-j', array)) await page.waitForTimeout(100);
+  await page.getByRole('link', {name: 'Whole array'}).click();
+  await see('2 completed, 1 failed');
+  await page.getByRole('link', {name: `${array}_2`}).waitFor();
+});
+
+withPage('every view has a banner while the cluster is degraded', {}, async page => {
+  const banner = page.getByText('The cluster is degraded: no job can be submitted');
+  run(process.env.FLURM, 'drain');
+  await banner.click();
+  await page.getByRole('heading', {name: 'Problems'}).waitFor();
+  run(process.env.FLURM, 'resume');
+  await banner.waitFor({state: 'hidden'});
+});
+
 withPage('the keyboard finds one of many jobs', {}, async (page, see) => {
   const jobs = Array.from({length: 120}, (_, i) => submit('-H', '-J', i % 2 ? 'odd' : 'even', '--wrap', 'true'));
   await see('odd');
@@ -67,13 +134,13 @@ withPage('the keyboard finds one of many jobs', {}, async (page, see) => {
     await page.evaluate(() => new Promise(requestAnimationFrame));
   }
   await page.keyboard.press('Enter');
-  await page.getByRole('heading', {name: `${jobs[109]} odd`}).waitFor();
+  await page.getByRole('heading', {name: `Job ${jobs[109]}: odd`}).waitFor();
 });
 
 withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
   run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
-  for (const [name, text] of [['Nodes', '<b>fan</b>'], ['Plan', 'drained: <b>fan</b>'], ['History', 'need an accounting daemon'],
-    ['Trends', '8 in all'], ['Goodput', 'Idle in jobs'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Controllers', 'leader'],
+  for (const [name, text] of [['Where', 'Free now'], ['Nodes', '<b>fan</b>'], ['Plan', 'drained: <b>fan</b>'], ['History', 'need an accounting daemon'],
+    ['Trends', '8 total'], ['Goodput', 'Idle in jobs'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Controllers', 'leader'],
     ['Queue', 'Nodes / reason']]) {
     await page.getByRole('link', {name}).click();
     await see(text);

@@ -91,6 +91,7 @@ withPage('markup in a name and in output stays text, also in the history', {}, a
   await page.getByRole('link', {name: job, exact: true}).click();
   await see('a command that it cannot find');
   await page.getByRole('cell', {name: '127:0'}).waitFor();
+  assert.equal(await page.locator('pre:visible').textContent(), `${MARKUP}\n`);
   await signIn(page, 'bin', 'history?q=');
   await see('0 found');
 });
@@ -102,7 +103,7 @@ withPage('a long search pauses, says how far it came, and can be continued', {},
     await route.fulfill({json: {jobs: [], cursor: '1', searched_to: 1700000000}});
   });
   await page.getByRole('link', {name: 'History'}).click();
-  await see(/Found 0 since .*Nov.*Older jobs have not been searched/);
+  await see(/Found 0 since 2023-11-.*Older jobs have not been searched/);
   await page.getByRole('button', {name: 'Continue searching'}).click();
   await see(/^0 found/);
 });
@@ -139,6 +140,14 @@ withPage('an administrator drains and resumes a reserved node by keyboard', {}, 
   assert.equal(run('sinfo', '-hR', '-o%N %E'), 'n2 new fan');
   await page.keyboard.press('Enter');
   await page.locator('dd .reserved').waitFor();
+});
+
+withPage('a demoted administrator loses the buttons', {}, async page => {
+  run('sacctmgr', '-i', 'add', 'user', 'sys', 'account=root', 'adminlevel=admin');
+  await signIn(page, 'sys', 'node?name=n1');
+  await page.getByRole('button', {name: 'Drain'}).waitFor();
+  run('sacctmgr', '-i', 'modify', 'user', 'sys', 'set', 'adminlevel=operator');
+  await page.getByRole('button', {name: 'Drain'}).waitFor({state: 'detached'});
 });
 
 withPage('a sign-in survives a failover', {}, async (page, see) => {

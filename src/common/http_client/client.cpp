@@ -59,6 +59,9 @@ struct Received {
   std::size_t bytes_max = 0;  ///< of the body, and of the headers
   std::size_t header_bytes = 0;
   std::string body;
+  std::size_t streamed_bytes = 0;
+  const std::function<bool(std::string_view)>* on_stream = nullptr;
+  CURL* handle = nullptr;
 
   bool too_long() const { return std::max(header_bytes, body.size()) > bytes_max; }
 
@@ -69,6 +72,12 @@ struct Received {
   }
   static std::size_t on_body(char* data, std::size_t, std::size_t size, void* context) {
     auto& self = *static_cast<Received*>(context);
+    long status = 0;
+    if (*self.on_stream && curl_easy_getinfo(self.handle, CURLINFO_RESPONSE_CODE, &status) == CURLE_OK &&
+        status == 200) {
+      self.streamed_bytes += size;
+      return (*self.on_stream)({data, size}) ? size : 0;
+    }
     self.body.append(data, size);
     return self.too_long() ? 0 : size;
   }
@@ -127,7 +136,7 @@ class Client::Session {
   Result<Response> send(const Request& request) {
     if (!multi_ || !easy_) return fail(Errc::communications_connection, "cannot initialize libcurl");
     curl_easy_reset(easy_.get());
-    received_ = {.bytes_max = options_.response_bytes_max};
+    received_ = {.bytes_max = options_.response_bytes_max, .on_stream = &request.on_stream, .handle = easy_.get()};
     cause_[0] = '\0';
     refused_ = CURLE_OK;
     set_connection();
@@ -215,7 +224,7 @@ class Client::Session {
 
   std::size_t bytes_moved() const {
     return info<long>(CURLINFO_REQUEST_SIZE) + info<curl_off_t>(CURLINFO_SIZE_UPLOAD_T) + received_.header_bytes +
-           received_.body.size();
+           received_.body.size() + received_.streamed_bytes;
   }
 
   /// libcurl's result, or why we stopped waiting for it.

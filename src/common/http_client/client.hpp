@@ -43,6 +43,8 @@ struct Request {
   std::string method = "GET";
   std::string target;  ///< path and query, already percent-encoded
   std::string authorization, content_type, body;
+  /// Takes the body of a response with status 200 as it arrives, in the place of Response::body. False ends it.
+  std::function<bool(std::string_view)> on_stream{};
 };
 
 struct Response {

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/hostlist.hpp"
+#include "base/plural.hpp"
 #include "ctld/control.hpp"
 #include "http_api/json.hpp"
 #include "http_api/records.hpp"
@@ -178,7 +179,8 @@ Result<void> print_migration_check(const Setup& setup) {
                api::printable(each.text));
   std::fflush(stdout);
   const auto problems = std::ranges::count(found, migrate::Finding::Is::problem, &migrate::Finding::is);
-  if (problems != 0) return fail(Errc::einval, "{} problem(s): this cluster cannot be taken over yet", problems);
+  if (problems != 0)
+    return fail(Errc::einval, "{}: this cluster cannot be taken over yet", count_text(problems, "problem"));
   fmt::print("this cluster can be taken over\n");
   return {};
 }

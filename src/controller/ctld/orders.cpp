@@ -3,6 +3,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "base/plural.hpp"
 #include "conf/other_conf.hpp"
 #include "ctld/node_probe.hpp"
 #include "io/worker.hpp"
@@ -67,8 +68,9 @@ io::Task<http::Response> run_cycle(Core& core) {
     auto pause = io::sleep(c.loop, kLookMs);
     co_await pause;
   }
-  co_return control_done(fmt::format("scheduling cycle over {} pending job(s) took {:.2f} ms",
-                                     c.statistics.pass_queue_length, c.statistics.pass_last_us / 1000.0));
+  co_return control_done(fmt::format("scheduling cycle over {} took {:.2f} ms",
+                                     count_text(c.statistics.pass_queue_length, "pending job"),
+                                     c.statistics.pass_last_us / 1000.0));
 }
 
 io::Task<http::Response> reset_time(Core& core) {

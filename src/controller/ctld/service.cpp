@@ -296,9 +296,17 @@ class Service {
     co_return page;
   }
 
+  /// A browser is sent to the same address with HTTPS.
+  static http::Response refuse_plain_http(const http::Request& request) {
+    const std::string_view host = api::header_of(request, "host");
+    const auto is_allowed = [](unsigned char each) { return std::isalnum(each) != 0 || std::string_view(".-_:[]").contains(static_cast<char>(each)); };
+    if (request.method == "GET" && request.path == "/" && !host.empty() && std::ranges::all_of(host, is_allowed))
+      return {307, "text/plain", "this controller requires HTTPS\n", fmt::format("Location: https://{}/\r\n", host)};
+    return control_failed(403, "this controller requires HTTPS; for the flurm command, set HttpTls=require in flurm.conf");
+  }
+
   io::Task<http::Response> answer_http(http::Request request) {
-    if (core_.controller().web.requires_tls && !request.is_encrypted)
-      co_return control_failed(403, "this controller requires HTTPS; for the flurm command, set HttpTls=require in flurm.conf");
+    if (core_.controller().web.requires_tls && !request.is_encrypted) co_return refuse_plain_http(request);
     if (request.path.starts_with(kMigrationPaths)) {
       auto answering = answer_migration(core_, http_read_, std::move(request));
       co_return co_await answering;

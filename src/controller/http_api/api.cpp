@@ -2,17 +2,18 @@
 // room.
 #include "http_api/api.hpp"
 
+#include "acct/coordinators.hpp"
 #include "http_api/attempts.hpp"
 #include "http_api/audit.hpp"
-#include "http_api/causes.hpp"
-#include "http_api/explanation.hpp"
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
 #include "http_api/goodput.hpp"
 #include "http_api/history.hpp"
+#include "http_api/job_questions.hpp"
 #include "http_api/limits.hpp"
 #include "http_api/monitoring.hpp"
 #include "http_api/node_health.hpp"
+#include "http_api/node_queries.hpp"
 #include "http_api/page_files.hpp"
 #include "http_api/past_job.hpp"
 #include "http_api/priorities.hpp"
@@ -20,7 +21,6 @@
 #include "http_api/slurm_requests.hpp"
 #include "http_api/trends.hpp"
 #include "io/clock.hpp"
-#include "io/worker.hpp"
 #include "replica/leader_proxy.hpp"
 
 namespace flurm::api {
@@ -139,6 +139,7 @@ class Api::Routes {
     Kind kind;
     Make make = nullptr;                                                            // on the kind's worker
     io::Task<http::Response> (*handle)(ctld::Controller&, const Asked&) = nullptr;  // or on the loop
+    io::Task<http::Response> (JobQuestions::*question)(const Asked&) = nullptr;     // or on both
   };
 
   static const Route* find(std::string_view path) {
@@ -155,7 +156,10 @@ class Api::Routes {
         {"/api/v1/federation/clusters", readers, Kind::list, clusters},
         {"/api/jobs", readers, Kind::list, jobs},
         {"/api/jobs/{job}", readers, Kind::list, one_job},
-        {"/api/jobs/{job}/explain", readers, Kind::explanation},
+        {"/api/jobs/{job}/explain", readers, Kind::explanation, nullptr, nullptr, &JobQuestions::explain},
+        {"/api/explain", users, Kind::explanation, nullptr, nullptr, &JobQuestions::explain_all},
+        {"/api/where", readers, Kind::explanation, nullptr, nullptr, &JobQuestions::where},
+        {"/api/jobs/{job}/script", users, Kind::list, script},
         {"/api/jobs/{job}/attempts", readers, Kind::list, job_attempts},
         {"/api/jobs/{job}/usage", users, Kind::query, nullptr, job_usage},
         {"/api/jobs/{job}/output", users, Kind::query, nullptr, job_output},
@@ -165,6 +169,8 @@ class Api::Routes {
         {"/api/priorities", readers, Kind::list, priorities},
         {"/api/history", readers, Kind::accounting, history},
         {"/api/history/{job}", readers, Kind::accounting, past_job},
+        {"/api/history/{job}/output", users, Kind::accounting, nullptr, nullptr, &JobQuestions::past_output},
+        {"/api/history/{job}/script", users, Kind::accounting, nullptr, nullptr, &JobQuestions::past_script},
         {"/api/nodes/{node}", readers, Kind::list, nodes},
         {"/api/nodes/{node}/attempts", readers, Kind::list, node_attempts},
         {"/api/nodes/{node}/drain", users, Kind::order, nullptr, change_node},
@@ -212,9 +218,9 @@ class Api::Routes {
     }
     asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
     if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();
-    auto making = route.handle                      ? route.handle(controller_, asked)
-                  : route.kind == Kind::explanation ? explain(asked)
-                                                    : on_worker(route.kind, route.make, asked);
+    auto making = route.handle     ? route.handle(controller_, asked)
+                  : route.question ? (questions_.*route.question)(asked)
+                                   : on_worker(route.kind, route.make, asked);
     co_return co_await making;
   }
 
@@ -227,32 +233,6 @@ class Api::Routes {
     http::Response response;
     auto making = worker_for(kind).run([&] { response = make(*this, asked); });
     co_await making;
-    co_return response;
-  }
-
-  /// From the scheduler, the job's nodes or accounting.
-  io::Task<http::Response> explain(const Asked& asked) {
-    const auto job = find_job(*asked.state, asked.viewer, asked.subject);
-    if (job && has_live_usage(**job) && asked.viewer.manages(**job)) {
-      auto asking = live_usage(controller_, *asked.state, **job);
-      const LiveUsage usage = co_await asking;
-      co_return asked.answer(run_explanation(*asked.state, asked.viewer, **job, {.usage = &usage}, io::now()));
-    }
-    if (job && is_cancelled_by_other(**job)) {
-      // The name service may hang, and the worker for explanations serves all users.
-      auto naming = io::on_worker(controller_.loop, [&users = controller_.users, uid = (*job)->cancelled_by] {
-        return UserNames(users).of(uid);
-      });
-      RunDetails details;
-      details.canceller = co_await naming;
-      co_return asked.answer(run_explanation(*asked.state, asked.viewer, **job, details, io::now()));
-    }
-    if (!job && !asked.state->settings.accounting) co_return refusal(job.error());
-    auto making =
-        job ? on_worker(Kind::explanation, explain_queued, asked) : on_worker(Kind::accounting, explain_past, asked);
-    http::Response response = co_await making;
-    // In a federation, the first error names the cluster to ask.
-    if (!job && response.status == 404 && !asked.state->federation.members.empty()) co_return refusal(job.error());
     co_return response;
   }
 
@@ -332,8 +312,14 @@ class Api::Routes {
   }
   static http::Response one_job(Routes&, const Asked& asked) {
     const auto job = find_job(*asked.state, asked.viewer, asked.subject);
-    return job ? asked.answer(Report{job_details(*asked.state, **job), ""}) : refusal(job.error());
+    if (!job) return refusal(job.error());
+    const Viewer& viewer = asked.viewer;
+    const bool may_change =
+        viewer.manages(**job) ||
+        (viewer.is_known() && acct::coordinated(*asked.state->books, viewer.name).contains((*job)->request->account));
+    return asked.answer(job_details(*asked.state, **job).set("may_change", may_change));
   }
+  static http::Response script(Routes&, const Asked& asked) { return job_script(asked); }
   static http::Response job_attempts(Routes&, const Asked& asked) {
     return asked.answer(attempts_of_job(*asked.state, asked.viewer, asked.subject));
   }
@@ -364,25 +350,6 @@ class Api::Routes {
     const auto past = find_past_job(self.accounting_, names, asked);
     return past ? asked.answer(past_job_json(*asked.state, *past)) : refusal(past.error());
   }
-  static http::Response explain_past(Routes& self, const Asked& asked) {
-    UserNames names(self.controller_.users);
-    const auto past = find_past_job(self.accounting_, names, asked);
-    if (!past) return refusal(past.error());
-    const model::Job& job = past->job;
-    if (!job.state.ended())
-      return refusal(404, "the job is no longer in the queue, and accounting has no record of its end");
-    const RunDetails details{.canceller = is_cancelled_by_other(job) ? names.of(job.cancelled_by) : ""};
-    return asked.answer(run_explanation(*asked.state, asked.viewer, job, details, io::now()));
-  }
-  static http::Response explain_queued(Routes& self, const Asked& asked) {
-    const auto job = find_job(*asked.state, asked.viewer, asked.subject);
-    if (!job) return refusal(job.error());
-    Report report = explanation(self.planner_, *asked.state, *asked.config, self.controller_.backfill_policy,
-                                asked.viewer, **job, io::now());
-    if (asked.viewer.manages(**job))
-      add_failed_nodes(report, *asked.state, self.controller_.recovery_policy.bad_nodes.mode, **job, io::now());
-    return asked.answer(report);
-  }
 
   ctld::Controller& controller_;
   HttpRead without_token_;
@@ -391,7 +358,6 @@ class Api::Routes {
   Places places_[7] = {{32, 128}, {8, 64}, {2, 32}, {3, 32}, {16, 512}, {8, 64}, {8, 64}};  // by Kind
   Census census_;                                                                           // the monitoring worker's
   std::optional<Trends> trends_;                                                            // the same
-  sched::Planner planner_;                                                                  // the explaining worker's
   Feed feed_{controller_};
   IdleGpus idle_gpus_{controller_};
   AccountingAccess accounting_{controller_.authenticator};
@@ -400,6 +366,7 @@ class Api::Routes {
   Worker accounting_workers_[6] = {{controller_.loop, 10}, {controller_.loop, 10}, {controller_.loop, 10},
                                    {controller_.loop, 10}, {controller_.loop, 10}, {controller_.loop, 10}};
   Worker workers_[3] = {{controller_.loop, 0}, {controller_.loop, 10}, {controller_.loop, 10}};  // by Kind
+  JobQuestions questions_{controller_, accounting_, worker_for(Kind::explanation), accounting_workers_};
 };
 
 Api::Api(ctld::Controller& controller, HttpRead without_token, std::function<ProcessFacts()> facts)

@@ -12,6 +12,7 @@ namespace {
 
 int persistence(const sched::Obstacle& obstacle) {
   using enum model::JobReason;
+  if (obstacle.is_permanent) return 7;
   if (obstacle.is_avoidable) return 0;
   switch (obstacle.reason) {
     case cleaning:
@@ -23,8 +24,6 @@ int persistence(const sched::Obstacle& obstacle) {
     case dependency:
     case begin_time:
       return 5;
-    case dependency_never_satisfied:
-      return 7;
     default:  // ends with other jobs, at a known time, or only if somebody acts
       return obstacle.job_count != 0 ? 3 : obstacle.until ? 4 : 6;
   }
@@ -108,6 +107,15 @@ void name_awaited_jobs(const State& state, const model::Job& job, sched::Obstacl
       if (is_cause && ++obstacle.job_count <= sched::Obstacle::kJobsMax) obstacle.jobs.push_back(other->id);
     }
   }
+}
+
+std::string step_failure_of(const model::Job& job) {
+  const std::uint32_t status = job.derived_exit_code;
+  if (job.state.base != model::JobBase::complete || status == 0 || status >= kNoVal32) return "";
+  const std::string how = status == exec::kSignalOutOfMemory ? "ran out of memory"
+                          : (status & 0x7f) != 0             ? fmt::format("was killed by signal {}", status & 0x7f)
+                                                             : fmt::format("exited with code {}", status >> 8 & 0xff);
+  return fmt::format("The job's script succeeded, but {} {}.", job.next_step == 1 ? "step 0" : "one of its steps", how);
 }
 
 bool is_cancelled_by_other(const model::Job& job) {

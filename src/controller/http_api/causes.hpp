@@ -15,6 +15,12 @@ struct Failure {
   std::string_view kind;
   std::string text;
 };
+/// It has ended, and neither succeeded nor was cancelled.
+inline bool has_failed(const model::Job& job) {
+  return job.state.ended() && job.state.base != model::JobBase::complete && job.state.base != model::JobBase::cancelled;
+}
+/// Empty unless the job has completed although one of its steps failed.
+std::string step_failure_of(const model::Job& job);
 /// By a known user who is not its owner.
 bool is_cancelled_by_other(const model::Job& job);
 /// Of a job that has ended; none if it succeeded. `canceller` is the name of that other user.

@@ -1,12 +1,12 @@
 // http_api/explanation.cpp — see explanation.hpp. Each part goes into the JSON and the text at once.
 #include "http_api/explanation.hpp"
 
-#include <ctime>
-
 #include "acct/limit_reason.hpp"
 #include "base/words.hpp"
 #include "http_api/attempts.hpp"
 #include "http_api/causes.hpp"
+#include "http_api/expected_start.hpp"
+#include "http_api/job_request.hpp"
 #include "http_api/priorities.hpp"
 #include "http_api/usage_review.hpp"
 #include "leader/scheduler.hpp"
@@ -31,7 +31,7 @@ class Explainer {
   Report waiting(const sched::Explanation& found) && {
     begin(found.starts_now ? "will start in the next scheduling cycle."
                            : fmt::format("is pending, submitted {} ago.", span_text(now_ - job_.submit_time)));
-    Json obstacles = Json::list(), remedies = Json::list();
+    Json obstacles = Json::list();
     for (const sched::Obstacle& each : found.obstacles) obstacles.add(obstacle(each));
     const std::size_t cause = deciding_obstacle(found.obstacles);
     if (!found.obstacles.empty()) {
@@ -39,29 +39,26 @@ class Explainer {
       out_.text += "\nCause\n";
       say_obstacle(found.obstacles[cause], true);
     }
-    out_.json.set("start", start(found));
-    for (const sched::Remedy& each : found.remedies) {
-      if (each.changed.partition != job_.partition && !viewer_.sees(conf::kPrivatePartitions)) continue;
-      if (remedies.empty())
-        out_.text += found.is_ineligible ? "\nIf it were eligible, any one of these changes would start the job now\n"
-                                         : "\nAny one of these changes would start the job now\n";
-      remedies.add(each.option);
-      say("  " + each.option);
-    }
+    const ExpectedStart start = expected_start(state_, viewer_, job_, found, now_);
+    out_.json.set("start", start.json);
+    out_.text += "\nExpected start\n";
+    for (const std::string& line : start.lines) say("  " + line);
+    add_remedies(found);
     if (found.obstacles.size() > 1) out_.text += "\nOther reasons\n";
     for (std::size_t i = 0; i < found.obstacles.size(); ++i)
       if (i != cause) say_obstacle(found.obstacles[i], false);
-    priority_table(found.obstacles);
+    if (job_.priority != 0 && found.certainty != sched::Certainty::never) priority_table(found.obstacles);
     out_.json.set("eligible", !found.is_ineligible)
         .set("obstacles", obstacles)
-        .set("remedies", remedies)
         .set("priority", priorities_->of(job_).json());
     siblings();
     add_attempts(out_, state_, job_, now_);
+    add_request(out_, state_, job_);
     return std::move(out_);
   }
 
   Report started(const RunDetails& details) && {
+    array_ = details.array;
     const auto limit = time_limit_of(state_, job_);
     const std::string ran = span_text(job_.run_time(now_)), nodes = job_.allocation ? job_.allocation->nodes : "";
     if (job_.state.ended())
@@ -81,16 +78,28 @@ class Explainer {
       begin(job_.waits_turn ? "is suspended while other jobs use its cores."
                             : "is suspended until an operator resumes it.");
     else
-      begin(fmt::format("has been running for {} on {} {}.", ran, nodes,
-                        limit ? "and reaches its time limit at " + moment(job_.end_time) : "without a time limit"));
+      begin(fmt::format(
+          "has been running for {} on {} {}.", ran, nodes,
+          limit ? "and reaches its time limit at " + moment_text(job_.end_time, now_) : "without a time limit"));
     if (const std::optional<Failure> failure = cause_of_end(details)) {
       out_.json.set("failure", Json::object().set("kind", failure->kind).set("text", failure->text));
       out_.text += "\nCause\n";
       say("  " + failure->text);
     }
+    if (const std::string text = step_failure_of(job_); !text.empty()) {
+      out_.json.set("step_failure", text);
+      out_.text += "\nSteps\n";
+      say("  " + text);
+    }
     if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit);
     if (details.usage) review_live_usage(out_, job_, *details.usage);
     add_attempts(out_, state_, job_, now_);
+    add_request(out_, state_, job_);
+    if (!array_) return std::move(out_);
+    out_.json.set("array", array_->json());
+    out_.text = array_->text();
+    if (const auto failure = array_->first_failed() ? std::nullopt : cause_of_end(details))
+      say(fmt::format("  {}: {}", job_label(job_), failure->text));
     return std::move(out_);
   }
 
@@ -109,6 +118,7 @@ class Explainer {
 
  private:
   std::optional<Failure> cause_of_end(const RunDetails& details) const {
+    if (array_ && array_->first_failed()) return failure_of(*array_->first_failed());
     if (const auto evidence = evidence_of_end(state_, job_, model::Outcome::stall))
       return Failure{"stall", "The job stalled. " + *evidence};
     if (const auto evidence = evidence_of_end(state_, job_, model::Outcome::idle_gpus))
@@ -152,18 +162,26 @@ class Explainer {
 
   void begin(const std::string& rest) {
     const std::string summary =
-        fmt::format("Job {} ({}) of user {} {}", job_label(job_), job_.request->name, job_.request->user_name, rest);
-    out_.json.set("summary", summary);
+        fmt::format("Job {} ({}, {}) {}", job_label(job_), job_.request->name, job_.request->user_name, rest);
+    out_.json.set("summary", array_ ? array_->sentence() : summary);
     say(summary);
   }
 
-  std::string moment(TimeS time) const {
-    const auto seconds = static_cast<std::time_t>(time.v);
-    std::tm local{};
-    char text[32] = "";
-    if (!localtime_r(&seconds, &local) || std::strftime(text, sizeof text, "%F %H:%M", &local) == 0)
-      return "an unknown time";
-    return time > now_ ? fmt::format("{} (in {})", text, span_text(time - now_)) : text;
+  void add_remedies(const sched::Explanation& found) {
+    Json options = Json::list(), changes = Json::list();
+    std::optional<bool> section;
+    for (const sched::Remedy& each : found.remedies) {
+      if (each.changed.partition != job_.partition && !viewer_.sees(conf::kPrivatePartitions)) continue;
+      if (std::exchange(section, each.starts_now) != each.starts_now)
+        out_.text += !each.starts_now      ? "\nAny one of these changes would let the job start later\n"
+                     : found.is_ineligible ? "\nIf it were eligible, any one of these changes would start the job now\n"
+                                           : "\nAny one of these changes would start the job now\n";
+      const std::string command = update_command(job_, each.update);
+      if (each.starts_now) options.add(each.option);
+      changes.add(Json::object().set("text", each.text).set("command", command).set("starts_now", each.starts_now));
+      say(fmt::format("  {:<22} {}", each.text, command.empty() ? "(submit the job again)" : command));
+    }
+    out_.json.set("remedies", options).set("changes", changes);
   }
 
   /// Of the job, below the first of those that are ahead of it.
@@ -196,25 +214,27 @@ class Explainer {
     if (other.state.ended() || !other.allocation)
       return fmt::format("ended as {} with exit code {}", model::job_state_name({other.state.base, 0}),
                          exit_code_text(other.exit_code));
-    const std::string until = time_limit_of(state_, other) ? "until " + moment(other.end_time) : "without a time limit";
+    const std::string until =
+        time_limit_of(state_, other) ? "until " + moment_text(other.end_time, now_) : "without a time limit";
     if (in.reason == model::JobReason::licenses) return fmt::format("holds {} {}", other.licenses(), until);
     std::int64_t gpus = 0;
     for (const model::NodeShare& share : other.allocation->shares) gpus += gpus_of(share);
-    return fmt::format("is using {} CPU(s){} on {} {}", other.allocation->total_cpus(),
-                       gpus != 0 ? fmt::format(" and {} GPU(s)", gpus) : "", other.allocation->nodes, until);
+    return fmt::format("is using {}{} on {} {}", count_text(other.allocation->total_cpus(), "CPU"),
+                       gpus != 0 ? " and " + count_text(gpus, "GPU") : "", other.allocation->nodes, until);
   }
 
   void say_obstacle(const sched::Obstacle& each, bool with_jobs) {
     say(fmt::format("  {}{}: {}", acct::reason_name(each.reason), each.partition.empty() ? "" : " in " + each.partition,
                     each.text));
     if (!detail_of(each).empty()) say("    " + detail_of(each));
-    if (each.until) say("    Until " + moment(each.until) + ".");
+    if (each.until) say("    Until " + moment_text(each.until, now_) + ".");
     if (!with_jobs || each.reason == model::JobReason::priority) return;  // those are in the table
     std::vector<const model::Job*> jobs = visible_jobs(each);
     jobs.resize(std::min(jobs.size(), kJobsInText));
     for (const model::Job* other : jobs)
       say(fmt::format("    {:>10}  {:<10} {}", job_label(*other), other->request->user_name, role_of(*other, each)));
-    if (each.job_count > jobs.size()) say(fmt::format("    {:>10}  {} other job(s)", "", each.job_count - jobs.size()));
+    if (each.job_count > jobs.size())
+      say(fmt::format("    {:>10}  {}", "", count_text(each.job_count - jobs.size(), "other job")));
   }
 
   Json obstacle(const sched::Obstacle& each) const {
@@ -232,61 +252,31 @@ class Explainer {
         .set("detail", detail)
         .set("partition", each.partition)
         .set("until", each.until)
+        .set("permanent", each.is_permanent)
         .set("jobs", jobs)
         .set("other_jobs", more);
-  }
-
-  Json start(const sched::Explanation& found) {
-    const bool is_known = found.forecast && !found.is_guessed;
-    const bool is_slurms = state_.migration.beside_slurm();
-    const bool is_firm =
-        !is_slurms && is_known && found.ahead == 0 && found.forecast->is_reserved && !found.forecast->is_predicted;
-    const std::string when =
-        is_known ? fmt::format("{} on {}.", moment(found.forecast->start), found.forecast->nodes) : "";
-    const auto only_waits = [](const sched::Obstacle& each) {
-      return each.reason == model::JobReason::priority || each.reason == model::JobReason::resources;
-    };
-    const char* text =
-        is_slurms && (is_known || found.starts_now)
-            ? "Estimate: during the migration, Slurm may compute other priorities and another start for its jobs."
-        : found.starts_now ? "Now."
-        : job_.reason == model::JobReason::dependency_never_satisfied
-            ? "Never. Cancel the job, or change its Dependency with scontrol update."
-        : is_firm
-            ? "Firm: earlier if running jobs finish early, later only if a node fails or a higher-priority job arrives."
-        : is_known && found.forecast->is_predicted ? "Estimate, not firm: this cluster plans with predicted run times, "
-                                                     "and jobs that run longer delay this one."
-        : is_known ? "Estimate: assumes that the jobs ahead use their full time limits. Other jobs may still overtake "
-                     "this one."
-        : found.forecast                                   ? "Unknown: waiting for a job that has no time limit."
-        : !state_.settings.backfill                        ? "Unknown: estimates require SchedulerType=sched/backfill."
-        : std::ranges::all_of(found.obstacles, only_waits) ? "Unknown: backfill has not planned the job yet."
-                                                           : "Unknown until the job waits only for its turn.";
-    out_.text += "\nExpected start\n";
-    if (is_known) say("  " + when);
-    say(std::string("  ") + text);
-    if (found.likely_start)
-      say(fmt::format("  Likely start, based on recent run times: {}.", moment(found.likely_start)));
-    return Json::object()
-        .set("time", is_known           ? found.forecast->start
-                     : found.starts_now ? now_
-                                        : TimeS{})
-        .set("likely_time", found.likely_start)
-        .set("nodes", is_known ? found.forecast->nodes : "")
-        .set("certainty", found.starts_now ? "now"
-                          : !is_known      ? "unknown"
-                          : is_firm        ? "firm"
-                                           : "likely")
-        .set("text", text);
   }
 
   const State& state_;
   const Viewer& viewer_;
   const model::Job& job_;
   TimeS now_;
+  const ArraySummary* array_ = nullptr;
   std::optional<Priorities> priorities_;
   Report out_;
 };
+
+/// squeue's reason for such a job does not say what has happened.
+void explain_automatic_hold(const State& state, const model::Job& job, sched::Obstacle& hold) {
+  const auto attempts = state.attempts.of_job(job.id);
+  const std::string node =
+      attempts.empty() || attempts.back()->failed_node.empty() ? "its node" : attempts.back()->failed_node;
+  hold.detail = hold.text;
+  hold.text =
+      job.state_desc.str().starts_with("user env")
+          ? fmt::format("The user's login environment could not be read on {}, so the job was requeued and held.", node)
+          : fmt::format("The Prolog or the launch failed on {}, so the job was requeued and held.", node);
+}
 
 bool is_elsewhere(const model::Job& job) {
   return job.fed && job.state.has(model::job_flag::revoked) &&
@@ -302,10 +292,13 @@ Report run_explanation(const State& state, const Viewer& viewer, const model::Jo
 }
 
 Report explanation(sched::Planner& planner, const State& state, const conf::Config& config,
-                   const model::BackfillPolicy& policy, const Viewer& viewer, const model::Job& job, TimeS now) {
+                   const model::BackfillPolicy& policy, const Viewer& viewer, const model::Job& job,
+                   const ArraySummary* array, TimeS now) {
   if (is_elsewhere(job) || !job.state.pending()) return run_explanation(state, viewer, job, {}, now);
-  sched::Explanation found =
-      sched::explain(planner, ctld::scheduler_view(state), ctld::scheduler_limits(config, policy), job.id, now);
+  sched::Explanation found = sched::explain(planner, ctld::scheduler_view(state),
+                                            ctld::scheduler_limits(config, policy), job.id, now, local_recurrence(now));
+  if (job.priority == 0 && job.state_desc.str().ends_with("failed requeued held"))
+    explain_automatic_hold(state, job, found.obstacles.front());
   for (sched::Obstacle& each : found.obstacles)  // another component's dependencies have another text
     if (each.detail == "Dependency=" + model::dependencies_text(job.dependencies)) name_awaited_jobs(state, job, each);
   const auto closed = ctld::completing_partitions(state, config.complete_wait, now);
@@ -327,7 +320,12 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
         {.reason = lacks_ports ? model::JobReason::mpi_ports_busy : model::JobReason::imex_channels,
          .text = lacks_ports ? "Not enough ports of MpiParams are free." : "All IMEX channels are in use."});
   }
-  return Explainer(state, viewer, job, now).waiting(found);
+  if (!found.starts_now && found.certainty == sched::Certainty::now) found.certainty = sched::Certainty::unknown;
+  Report report = Explainer(state, viewer, job, now).waiting(found);
+  if (!array) return report;
+  report.json.set("array", array->json());
+  report.text = array->text() + "\n" + report.text;
+  return report;
 }
 
 }  // namespace flurm::api

@@ -79,9 +79,10 @@ void add_stranded_jobs(Report& out, const State& state, const Viewer& viewer) {
   });
   out.json.set("stranded_jobs", jobs).set("other_stranded_jobs", total - listed);
   if (total == 0) return;
-  out.text += fmt::format("\n{} job(s) locked by unreachable clusters; see 'flurm federation release --help'\n", total);
+  out.text += fmt::format("\n{} locked by unreachable clusters; see 'flurm federation release --help'\n",
+                          count_text(total, "job"));
   if (listed != 0) out.text += fmt::format(kLine, "JOBID", "USER", "CLUSTER", "STARTED") + lines;
-  if (listed != total) out.text += fmt::format("{} job(s) not listed\n", total - listed);
+  if (listed != total) out.text += fmt::format("{} not listed\n", count_text(total - listed, "job"));
 }
 
 }  // namespace

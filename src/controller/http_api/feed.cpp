@@ -1,6 +1,10 @@
 // http_api/feed.cpp — see feed.hpp.
 #include "http_api/feed.hpp"
 
+#include <cstdlib>
+#include <filesystem>
+
+#include "base/time_zone.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "replica/leader_proxy.hpp"
@@ -16,6 +20,19 @@ constexpr std::size_t kFirstJobs = 100;
 
 std::string event(std::string_view name, const Json& data) {
   return fmt::format("event: {}\ndata: {}\n\n", name, data.text());
+}
+
+/// As the IANA database has it; a client that does not know it uses the offset.
+const std::string& time_zone_name() {
+  static const std::string kName = [] {
+    constexpr std::string_view kDatabase = "zoneinfo/";
+    std::error_code error;
+    const char* variable = std::getenv("TZ");  // NOLINT(concurrency-mt-unsafe): nothing sets it
+    const std::string name = variable ? variable : std::filesystem::read_symlink("/etc/localtime", error).string();
+    const std::size_t at = name.find(kDatabase);
+    return name.substr(at != name.npos ? at + kDatabase.size() : name.starts_with(':') ? 1 : 0);
+  }();
+  return kName;
 }
 
 std::string differences(const State& from, const State& to, const Viewer& viewer) {
@@ -67,17 +84,21 @@ struct Feed::Stream {
   std::uint64_t checked_ms = io::monotonic_us() / 1000, sent_ms = checked_ms;
   ctld::Replica::Snapshot seen = {};  // null: nothing yet
   bool is_partial = false;            // `seen` has only the first jobs
+  bool is_administrator = false;      // as the client was told
 
   /// The client forgets what it has, and gets everything.
   std::string begin_anew(const ctld::Controller& controller) {
     seen.reset();
     is_partial = false;
+    is_administrator = controller.is_administrator(viewer.uid);
     return event("begin", Json::object()
                               .set("cluster", controller.config->cluster_name)
                               .set("now", io::now())
                               .set("user", viewer.is_known() ? std::optional(viewer.name) : std::nullopt)
                               .set("operator", viewer.is_operator)
-                              .set("administrator", controller.is_administrator(viewer.uid))
+                              .set("administrator", is_administrator)
+                              .set("time_zone", time_zone_name())
+                              .set("utc_offset", kLocalZone.split(io::now()).tm_gmtoff)
                               .set("proxied", viewer.proof == Proof::proxy)
                               .set("sees_nodes", viewer.sees(conf::kPrivateNodes))
                               .set("columns", job_columns()));
@@ -128,13 +149,15 @@ io::Task<Feed::Piece> Feed::next(std::shared_ptr<Stream> stream) {
   if (controller_.leader_proxy().is_withdrawn()) co_return nullptr;  // its state may be stale
   const std::uint64_t now_ms = io::monotonic_us() / 1000;
   Viewer& viewer = stream->viewer;
-  if (now_ms - stream->checked_ms >= kRightsMs) {
+  const bool has_other_role = stream->is_administrator != controller_.is_administrator(viewer.uid) ||
+                              viewer.is_operator != controller_.is_operator(viewer.uid);
+  if (has_other_role || now_ms - stream->checked_ms >= kRightsMs) {
     stream->checked_ms = now_ms;
-    auto identifying = identify(controller_, stream->request);
+    auto identifying = identify(controller_, stream->request,
+                                viewer.proof == Proof::signature ? std::optional(viewer.uid) : std::nullopt);
     Result<Viewer> again = co_await identifying;
     if (!again || again->uid != viewer.uid) co_return nullptr;
-    const bool is_same =
-        again->hidden == viewer.hidden && again->is_operator == viewer.is_operator && again->jobs == viewer.jobs;
+    const bool is_same = !has_other_role && again->hidden == viewer.hidden && again->jobs == viewer.jobs;
     viewer = std::move(*again);
     if (!is_same) co_return std::make_shared<const std::string>(stream->begin_anew(controller_));
   }

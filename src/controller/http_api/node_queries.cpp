@@ -116,6 +116,11 @@ Result<wire::JobOutputRequest> output_request(const model::Job& job, const Asked
   return ctld::output_request_for(job, (is_stderr ? request.std_err : request.std_out).str());
 }
 
+http::Response refuse_remote(const State& state, const model::Job& job) {
+  return refusal(409, fmt::format("the job is running on cluster {}; ask there",
+                                  state.federation.names(model::cluster_bit(job.fed->holder))));
+}
+
 /// A tail can begin inside a UTF-8 character.
 std::string_view tail_text(const wire::JobOutputResponse& output) {
   std::string_view text = output.tail;
@@ -158,6 +163,7 @@ io::Task<http::Response> job_usage(ctld::Controller& c, const Asked& asked) {
   const auto job = find_job(*asked.state, asked.viewer, asked.subject);
   if (!job) co_return refusal(job.error());
   if (!asked.viewer.manages(**job)) co_return refusal(403, "only the job's owner and operators can view its usage");
+  if ((*job)->runs_elsewhere()) co_return refuse_remote(*asked.state, **job);
   if (!has_live_usage(**job)) co_return refusal(409, "the job is not running");
   auto asking = live_usage(c, *asked.state, **job);
   const LiveUsage usage = co_await asking;
@@ -167,9 +173,15 @@ io::Task<http::Response> job_usage(ctld::Controller& c, const Asked& asked) {
 io::Task<http::Response> job_output(ctld::Controller& c, const Asked& asked) {
   const auto job = find_job(*asked.state, asked.viewer, asked.subject);
   if (!job) co_return refusal(job.error());
-  const auto request = output_request(**job, asked);
+  if ((*job)->runs_elsewhere()) co_return refuse_remote(*asked.state, **job);
+  auto reading = output_of(c, asked, **job);
+  co_return co_await reading;
+}
+
+io::Task<http::Response> output_of(ctld::Controller& c, const Asked& asked, const model::Job& job) {
+  const auto request = output_request(job, asked);
   if (!request) co_return refusal(request.error());
-  auto asking = ask_node<wire::JobOutputResponse>(c, asked.state->node((*job)->batch_host), wire::kJobOutput,
+  auto asking = ask_node<wire::JobOutputResponse>(c, asked.state->node(job.batch_host), wire::kJobOutput,
                                                   codec::pack(*request, wire::kNewestVersion));
   const auto output = co_await asking;
   if (!output) co_return refusal(output.error());

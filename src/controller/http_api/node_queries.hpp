@@ -20,6 +20,8 @@ io::Task<LiveUsage> live_usage(ctld::Controller& controller, const State& state,
 
 io::Task<http::Response> job_usage(ctld::Controller& controller, const Asked& asked);
 io::Task<http::Response> job_output(ctld::Controller& controller, const Asked& asked);
+/// The same for a job that need not be in the queue; it must outlive the task.
+io::Task<http::Response> output_of(ctld::Controller& controller, const Asked& asked, const model::Job& job);
 
 /// Allocated GPUs that their jobs do not use. Loop thread only.
 class IdleGpus {

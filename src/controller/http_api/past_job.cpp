@@ -45,6 +45,23 @@ model::Allocation recorded_allocation(const wire::JobRec& record, std::uint32_t 
   return allocation;
 }
 
+const wire::StepRec* batch_step_of(const wire::JobRec& record) {
+  const auto found = std::ranges::find(record.steps, kBatchStep, [](const auto& step) { return step.step_id.step_id; });
+  return found == record.steps.end() ? nullptr : &*found;
+}
+
+void add_gpu_use(const State& state, const wire::StepRec& step, model::JobUse& used) {
+  const acct::TresCounts totals = acct::parse_tres(step.stats.tres_usage_in_tot);
+  const auto total = [&](const char* name) {
+    const acct::Tres* tres = state.books->find_tres("gres", name);
+    const auto found = tres ? totals.find(tres->id) : totals.end();
+    return found != totals.end() && found->second < kNoVal64 ? std::optional(found->second) : std::nullopt;
+  };
+  used.gpu_memory_bytes = std::max(used.gpu_memory_bytes, total("gpumem").value_or(0));
+  if (const auto percent = total("gpuutil"); percent && (used.gpu_percent == kNoVal32 || *percent > used.gpu_percent))
+    used.gpu_percent = static_cast<std::uint32_t>(std::min<std::uint64_t>(*percent, kNoVal32 - 1));
+}
+
 model::JobRequest recorded_request(const State& state, UserNames& names, const wire::JobRec& record,
                                    std::uint32_t gpu_tres) {
   acct::TresCounts asked = acct::parse_tres(record.tres_req_str);
@@ -59,6 +76,10 @@ model::JobRequest recorded_request(const State& state, UserNames& names, const w
   request.pn_min_memory = record.req_mem;
   if (asked[gpu_tres] != 0) request.tres_per_job = fmt::format("gres:gpu:{}", asked[gpu_tres]);
   request.work_dir = record.work_dir;
+  request.features = record.constraints;
+  request.submit_line = record.submit_line;
+  request.shared = kNoVal16;
+  request.batch = record.steps.empty() ? record.submit_line.contains("sbatch") : batch_step_of(record) != nullptr;
   request.std_in = record.std_in;
   request.std_out = record.std_out;
   request.std_err = record.std_err;
@@ -129,7 +150,12 @@ model::Job job_of_record(const State& state, UserNames& names, const wire::JobRe
   job.start_time = record.start;
   job.suspend_time = record.start + std::int64_t{record.suspended};  // run_time() counts from here
   job.allocation = std::make_shared<const model::Allocation>(recorded_allocation(record, gpu_tres));
+  job.derived_exit_code = record.derived_ec;
+  if (const wire::StepRec* batch = batch_step_of(record)) job.batch_host = batch->nodes;
   for (const wire::StepRec& step : record.steps) {
+    if (step.step_id.step_id < model::kFirstReservedStep)
+      job.next_step = std::max(job.next_step, step.step_id.step_id + 1);
+    add_gpu_use(state, step, job.used);
     job.used.steps_cpu_us += step_cpu_us(step);
     job.used.node_memory_bytes = std::max(job.used.node_memory_bytes, step_node_memory(step));
     if (step.state == acct::job_oom) job.derived_exit_code = exec::kSignalOutOfMemory;
@@ -143,10 +169,10 @@ wire::JobCond records_of(std::uint32_t job_id, std::uint32_t flags) {
   return condition;
 }
 
-Result<PastJob> find_past_job(AccountingAccess& access, UserNames& names, const Asked& asked) {
+Result<PastJob> find_past_job(AccountingAccess& access, UserNames& names, const Asked& asked, std::uint32_t flags) {
   const std::string& label = asked.subject;
   FLURM_TRY(const JobLabel named, parse_label(label));
-  wire::JobCond condition = records_of(named.id, 0);
+  wire::JobCond condition = records_of(named.id, flags);
   condition.step_list.front().array_task_id = named.task.value_or(kNoVal32);
   condition.step_list.front().het_job_offset = named.component.value_or(kNoVal32);
   AccountingReader reader(access, asked);

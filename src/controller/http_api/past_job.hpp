@@ -16,7 +16,7 @@ struct PastJob {
   model::Job job;
 };
 /// The last run of the request's job, with its steps. Errors: einval, invalid_job_id, and the reader's.
-Result<PastJob> find_past_job(AccountingAccess& access, UserNames& names, const Asked& asked);
+Result<PastJob> find_past_job(AccountingAccess& access, UserNames& names, const Asked& asked, std::uint32_t flags = 0);
 
 /// With at most the first 1000 steps.
 Json past_job_json(const State& state, const PastJob& past);

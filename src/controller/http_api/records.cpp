@@ -6,8 +6,10 @@
 
 #include "acct/fair_share.hpp"
 #include "acct/limit_reason.hpp"
+#include "base/time_zone.hpp"
 #include "base/utf8.hpp"
 #include "base/words.hpp"
+#include "fmt/chrono.h"
 #include "model/tres.hpp"
 #include "translate/reservation.hpp"
 
@@ -44,6 +46,11 @@ void describe(const State& state, const Job& job, Field field) {
   field("start_time", job.start_time);
   field("end_time", !waits && (limit || job.state.ended()) ? job.end_time : TimeS{});
   field("nodes", job.allocation ? job.allocation->nodes : job.sched_nodes);
+}
+
+std::tm local_parts(TimeS time) {
+  constexpr std::int64_t kLatest = 253'402'000'000;  // in the year 9999
+  return kLocalZone.split(TimeS{std::clamp<std::int64_t>(time.v, 0, kLatest)});
 }
 
 struct JobFilter {
@@ -95,11 +102,22 @@ std::optional<std::uint32_t> whole_number(std::string_view text) {
   return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
 }
 
-std::string local_time_text(TimeS time) {
-  const auto seconds = static_cast<std::time_t>(time.v);
-  std::tm local{};
-  char text[32] = "";
-  return localtime_r(&seconds, &local) && std::strftime(text, sizeof text, "%F %T", &local) != 0 ? text : "unknown";
+std::string local_time_text(TimeS time) { return fmt::format("{:%F %T}", local_parts(time)); }
+
+std::string moment_text(TimeS time, TimeS now) {
+  const std::tm local = local_parts(time);
+  return fmt::format("{:%F %H:%M} {}", local, local.tm_zone ? local.tm_zone : "") +
+         (time > now ? fmt::format(" (in {})", span_text(time - now)) : "");
+}
+
+std::string span_text(std::int64_t s) {
+  const auto with = [](std::int64_t rest, const char* unit) {
+    return rest == 0 ? "" : fmt::format(" {} {}", rest, unit);
+  };
+  if (s < 60) return fmt::format("{} s", std::max<std::int64_t>(s, 0));
+  if (s < 3600) return fmt::format("{} min", s / 60);
+  return s < 86400 ? fmt::format("{} h{}", s / 3600, with(s / 60 % 60, "min"))
+                   : fmt::format("{} d{}", s / 86400, with(s / 3600 % 24, "h"));
 }
 
 std::uint64_t most_node_memory_mib(const model::Allocation& allocation) {
@@ -132,7 +150,7 @@ std::string job_label(const Job& job) {
 
 Result<JobLabel> parse_label(std::string_view label) {
   const std::size_t mark = label.find_first_of("_+");
-  const bool has_part = mark != label.npos && !label.substr(mark).starts_with("_[");
+  const bool has_part = mark != label.npos && !label.substr(mark).starts_with("_[") && label.substr(mark) != "_*";
   const auto id = whole_number(label.substr(0, mark)), part = whole_number(has_part ? label.substr(mark + 1) : "0");
   if (!id || !part)
     return fail(Errc::einval,
@@ -244,6 +262,7 @@ Json node_json(const State& state, const model::Node& node) {
       .set("state", node_state(node))
       .set("reason", node.reason)
       .set("features", node.config.features)
+      .set("gres", node.config.gres)
       .set("jobs", node.jobs.size())
       .set("cpus", all.cpus)
       .set("cpus_used", used.cpus)

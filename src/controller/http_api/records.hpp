@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 
+#include "base/plural.hpp"
 #include "http_api/json.hpp"
 #include "http_api/viewer.hpp"
 
@@ -64,10 +65,10 @@ Report account_list(const State& state, const Viewer& viewer);
 
 /// "2026-01-31 10:00:00"
 std::string local_time_text(TimeS time);
-/// "1 node", "2 nodes"
-inline std::string count_text(std::uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
+/// "2026-01-31 10:00 CET (in 2 h)"
+std::string moment_text(TimeS time, TimeS now);
+/// "2 h 5 min"
+std::string span_text(std::int64_t seconds);
 
 /// For a terminal: without control characters.
 std::string printable(std::string_view text);

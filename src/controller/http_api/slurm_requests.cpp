@@ -60,6 +60,10 @@ io::Task<ctld::Answer> dispatch_for(ctld::Controller& controller, const Asked& a
 
 http::Response outcome_of(const ctld::Answer& answer) {
   const Errc code = code_of(answer);
+  if (code == Errc::user_id_missing)
+    return refusal(403, "access denied: only the job's owner, operators and coordinators of its account can do this");
+  if (code == Errc::invalid_node_state)
+    return refusal(409, "the node's state does not allow this: only a drained or down node can be resumed");
   return code == Errc::success ? done() : refusal(Error{code, ""});
 }
 

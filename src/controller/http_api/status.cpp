@@ -19,6 +19,19 @@ double mean_ms(std::uint64_t sum_us, std::uint64_t count) {
   return static_cast<double>(sum_us) / 1000 / static_cast<double>(std::max<std::uint64_t>(count, 1));
 }
 
+std::int64_t drained_nodes(const Census& census) { return census.nodes_in("drained") + census.nodes_in("draining"); }
+
+/// Only the leader knows whether it reaches the accounting daemon; the others see that records pile up.
+bool has_old_records(const State& state) {
+  constexpr std::int64_t kPatienceS = 60;
+  bool is_old = false;
+  state.reports.for_each([&](std::uint64_t, const auto& first) {
+    is_old = first->time && io::now() - first->time > kPatienceS;
+    return false;
+  });
+  return is_old;
+}
+
 std::string_view submissions_refused(const State& state) {
   if (state.drain.on) return "'flurm drain' is in effect";
   if (state.job_count() >= state.settings.max_job_count) return "MaxJobCount is reached";
@@ -50,20 +63,24 @@ std::vector<health::Problem> health_problems(const Observed& now) {
   for (const std::string& name : process.unreached) all.push_back({"controller " + name + " is unreachable"});
   const health::Problem no_accounting{"the accounting daemon is unreachable"};  // AccountingLink adds it after a delay
   if (process.lacks_accounting && std::ranges::count(all, no_accounting) == 0) all.push_back(no_accounting);
+  if (process.serves && !process.leads && state.settings.accounting && has_old_records(state))
+    all.push_back({"accounting records have been queued for more than a minute"});
   for (const auto& [id, sibling] : state.federation.siblings)
     if (!sibling.reachable)
       all.push_back({fmt::format("sibling cluster {} is unreachable", state.federation.member(id)->name)});
   if (census.all_nodes != 0 && census.nodes_in("down") == census.all_nodes)
     all.push_back({"no node is up"});
-  else if (census.all_nodes != 0 &&
-           census.nodes_in("down") + census.nodes_in("drained") + census.nodes_in("draining") == census.all_nodes)
+  else if (census.all_nodes != 0 && census.nodes_in("down") + drained_nodes(census) == census.all_nodes)
     all.push_back({"every node is drained or down"});
   else if (2 * census.silent_nodes > census.all_nodes)
     all.push_back({"most nodes are not responding"});
+  else if (2 * (census.nodes_in("down") + drained_nodes(census)) > census.all_nodes)
+    all.push_back({"most nodes are drained or down"});
   else if (census.silent_nodes_with_jobs != 0)
-    all.push_back({fmt::format("{} node(s) with jobs are not responding", census.silent_nodes_with_jobs)});
+    all.push_back(
+        {count_text(census.silent_nodes_with_jobs, "node with jobs is", "nodes with jobs are") + " not responding"});
   if (census.faulty_nodes != 0)
-    all.push_back({fmt::format("{} node(s) cannot launch jobs: see 'sinfo -R'", census.faulty_nodes)});
+    all.push_back({count_text(census.faulty_nodes, "node") + " cannot launch jobs: see 'sinfo -R'"});
   if (const std::int64_t ahead_s = state.now - io::now(); ahead_s > flurm::state::ResetTime::kToleranceS)
     all.push_back({fmt::format(
         "the cluster's time is {} s ahead and has stopped: check the clock, then run 'flurm cluster reset-time'",
@@ -80,7 +97,7 @@ Report health(const Observed& now) {
   const std::vector<health::Problem> problems = health_problems(now);
   const bool works = std::ranges::count(problems, health::Severity::unhealthy, &health::Problem::severity) == 0;
   const std::string_view word = !works ? "unhealthy" : problems.empty() ? "healthy" : "degraded";
-  const std::int64_t down = census.nodes_in("down");
+  const std::int64_t down = census.nodes_in("down"), up = census.all_nodes - down, drained = drained_nodes(census);
 
   Report out{.text = fmt::format("{}: ", word), .status = works ? 200 : 503};
   Json listed = Json::list();
@@ -88,13 +105,19 @@ Report health(const Observed& now) {
     listed.add(each.text);
     out.text += printable(each.text) + "; ";
   }
-  out.text += fmt::format("{} of {} nodes up, {} jobs running, {} pending\n", census.all_nodes - down, census.all_nodes,
+  out.text += fmt::format("{} of {} nodes up, {}{} jobs running, {} pending\n", up, census.all_nodes,
+                          drained == 0 ? "" : fmt::format("{} in service, {} drained, ", up - drained, drained),
                           census.running, census.pending);
   out.json.set("status", word)
       .set("consensus", process.leads            ? "leader"
                         : process.leader.empty() ? "no_leader"
                                                  : "follower")
-      .set("nodes", Json::object().set("total", census.all_nodes).set("up", census.all_nodes - down).set("down", down))
+      .set("nodes", Json::object()
+                        .set("total", census.all_nodes)
+                        .set("up", up)
+                        .set("down", down)
+                        .set("in_service", up - drained)
+                        .set("drained", drained))
       .set("jobs", Json::object().set("running", census.running).set("pending", census.pending))
       .set("problems", listed);
   return out;
@@ -209,7 +232,7 @@ Report inspection(const Observed& now) {
     by_time.insert({all->sum, {name, all->count()}});
   for (const auto& [type, each] : process.requests.by_type)
     by_time.insert({each.time_us, {std::string(wire::msg_type_name(type)), each.count}});
-  out.text += fmt::format("\n{:<36} {:>10} {:>12} {:>10}\n", "WHAT TAKES TIME", "COUNT", "TOTAL(ms)", "MEAN(ms)");
+  out.text += fmt::format("\n{:<36} {:>10} {:>12} {:>10}\n", "ACTIVITY", "COUNT", "TOTAL(ms)", "MEAN(ms)");
   for (const auto& [us, what] : by_time) {
     times.add(Json::object().set("what", what.first).set("count", what.second).set("total_ms", mean_ms(us, 1)));
     out.text += fmt::format("{:<36} {:>10} {:>12.1f} {:>10.3f}\n", what.first, what.second, mean_ms(us, 1),

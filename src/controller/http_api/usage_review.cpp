@@ -12,7 +12,7 @@ struct Review {
 
   void use(const char* what, const char* unit, std::uint64_t used, std::uint64_t asked, std::string text) {
     if (uses.empty()) out.text += "\nResource usage\n";
-    if (asked != 0) text += fmt::format(" ({} %)", used * 100 / asked);
+    if (asked != 0) text += fmt::format(" ({}%)", used * 100 / asked);
     uses.add(
         Json::object().set("what", what).set("unit", unit).set("used", used).set("asked", asked).set("text", text));
     out.text += fmt::format("  {:<7} {}\n", what, text);
@@ -32,13 +32,6 @@ std::string memory_use_text(std::uint64_t used_mib, std::uint64_t allocated_mib)
 
 }  // namespace
 
-std::string span_text(std::int64_t s) {
-  if (s < 60) return fmt::format("{} s", std::max<std::int64_t>(s, 0));
-  if (s < 3600) return fmt::format("{} min", s / 60);
-  return s < 86400 ? fmt::format("{} h {} min", s / 3600, s / 60 % 60)
-                   : fmt::format("{} d {} h", s / 86400, s / 3600 % 24);
-}
-
 void review_ended_run(Report& out, const model::Job& job, std::optional<std::uint32_t> limit) {
   constexpr std::uint64_t kMeaningfulS = 60, kLeastMib = 100;
   const auto ran_s = static_cast<std::uint64_t>(std::max<std::int64_t>(job.run_time(job.end_time), 0));
@@ -57,10 +50,20 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
                            static_cast<double>(cpu_ms) / 1000 / static_cast<double>(divisor_s), cpus));
   if (used_mib != 0)
     review.use("memory", "MiB", used_mib, node_mib, memory_use_text(used_mib, node_mib) + " at peak on one node");
+  std::uint64_t gpus = 0;
+  for (const model::NodeShare& share : job.allocation->shares) gpus += model::gpu_count(share);
+  const std::uint64_t gpu_percent = job.used.gpu_percent;
+  const bool has_gpu_use = gpus != 0 && gpu_percent != kNoVal32;
+  if (has_gpu_use)
+    review.use("GPUs", "%", gpu_percent, 100 * gpus,
+               fmt::format("{:.1f} of {} and {} MiB at peak", static_cast<double>(gpu_percent) / 100, gpus,
+                           job.used.gpu_memory_bytes >> 20));
+  if (gpus != 0 && !has_gpu_use) out.text += "  GPU usage was not measured.\n";
   if (cpu_ms == 0 && used_mib == 0) out.text += "  CPU and memory usage were not measured (see JobAcctGatherType).\n";
 
   const std::optional<Failure> failure = failure_of(job);
-  const bool is_telling = !failure && ran_s >= kMeaningfulS;
+  const bool has_succeeded = !failure && step_failure_of(job).empty();
+  const bool is_telling = has_succeeded && ran_s >= kMeaningfulS;
   const std::uint64_t minutes = ran_s * 5 / 4 / 60 + 2, mib = std::max(used_mib * 5 / 4, kLeastMib),
                       busy = cpu_ms * 5 / 4 / divisor_s / 1000 + 1;
   review.advise(
@@ -68,12 +71,20 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
       fmt::format("--time={} or more: the job reached its time limit.", std::max<std::uint64_t>(limit_s / 30, 1)));
   review.advise(failure && failure->kind == "memory" && node_mib != 0,
                 fmt::format("--mem={}M or more: the job ran out of memory.", std::max(node_mib * 2, used_mib * 5 / 4)));
-  review.advise(!failure && (!limit || minutes * 2 <= *limit),
+  review.advise(has_succeeded && (!limit || minutes * 2 <= *limit),
                 fmt::format("--time={}: a shorter time limit makes the job easier to backfill.", minutes));
   review.advise(is_telling && used_mib != 0 && mib * 2 <= node_mib,
                 fmt::format("--mem={}M, unless memory usage peaked between samples.", mib));
   review.advise(is_telling && cpu_ms != 0 && busy * 2 <= cpus,
-                fmt::format("Request {} CPU(s), or make the program use all {}.", busy, cpus));
+                fmt::format("Request {}, or make the program use all {}.", count_text(busy, "CPU"), cpus));
+  review.advise(has_gpu_use && gpu_percent == 0,
+                fmt::format("No sample showed any use of the job's {}. Request none, or check that the program finds "
+                            "the GPUs.",
+                            count_text(gpus, "GPU")));
+  // Concurrent steps are not added up.
+  const std::uint64_t busy_gpus = gpu_percent * 5 / 4 / 100 + 1;
+  review.advise(is_telling && has_gpu_use && gpu_percent != 0 && job.next_step <= 1 && busy_gpus * 2 <= gpus,
+                fmt::format("Request {}, or make the program use all {}.", count_text(busy_gpus, "GPU"), gpus));
   review.finish();
 }
 
@@ -94,9 +105,10 @@ void review_live_usage(Report& out, const model::Job& job, const LiveUsage& usag
     if (last.has_gpus && usage.allocated.gpus != 0) use_units("GPUs", last.gpus, usage.allocated.gpus);
   }
   review.advise(usage.idle_gpus != 0,
-                fmt::format("{} of {} allocated GPU(s){} have been idle for at least {}. Request fewer, or check that "
+                fmt::format("{} of {}{} {} been idle for at least {}. Request fewer, or check that "
                             "the program finds them.",
-                            usage.idle_gpus, usage.allocated.gpus, where, span_text(usage.idle_period_s)));
+                            usage.idle_gpus, count_text(usage.allocated.gpus, "allocated GPU"), where,
+                            usage.idle_gpus == 1 ? "has" : "have", span_text(usage.idle_period_s)));
   review.finish();
 }
 

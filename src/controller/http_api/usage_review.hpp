@@ -4,9 +4,6 @@
 
 namespace flurm::api {
 
-/// "2 h 5 min"
-std::string span_text(std::int64_t seconds);
-
 /// Less is advised only after a run that came to its end and left more than half unused; then with a quarter to spare.
 void review_ended_run(Report& out, const model::Job& job, std::optional<std::uint32_t> limit_minutes);
 void review_live_usage(Report& out, const model::Job& job, const LiveUsage& usage);

@@ -58,7 +58,8 @@ Result<void> check_same_site(const http::Request& request) {
   return fail(Errc::access_denied, "a browser's request needs the header X-Flurm-Request");
 }
 
-io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& request) {
+io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& request,
+                                  std::optional<std::uint32_t> signer) {
   const auth::User anonymous{request.is_local ? "localhost" : request.peer, kNoVal32, kNoVal32};
   Result<auth::User> user = anonymous;
   Proof proof = proof_in_headers(c.web, request);
@@ -72,7 +73,9 @@ io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& requ
     co_return fail(same_site.error());
   if (proof != Proof::none) {
     auto work = io::on_worker(c.loop, [&, groups = ctld::mcs_rule(*c.config).groups]() -> Result<auth::User> {
-      FLURM_TRY(const uid_t uid, session ? Result<uid_t>(session->uid) : sender_of(c, request, proof));
+      FLURM_TRY(const uid_t uid, session  ? Result<uid_t>(session->uid)
+                                 : signer ? Result<uid_t>(*signer)
+                                          : sender_of(c, request, proof));
       const Result<auth::User> found = session ? session->look_up(c.users) : c.users.by_uid(uid);
       // The session of a deleted user has ended. An error would keep its browser from signing in again.
       if (session && !found) return auth::User(anonymous);

@@ -32,8 +32,10 @@ std::string_view header_of(const http::Request& request, const std::string& name
 Result<void> check_same_site(const http::Request& request);
 
 /// By a trusted proxy, a token, the credential of the `flurm` tool or a session cookie; or nobody.
-/// `request` must outlive the task. Errors: why the credential is refused.
-io::Task<Result<Viewer>> identify(ctld::Controller& controller, const http::Request& request);
+/// `request` must outlive the task. `signer`: whom its signature has named before, which can be verified only once.
+/// Errors: why the credential is refused.
+io::Task<Result<Viewer>> identify(ctld::Controller& controller, const http::Request& request,
+                                  std::optional<std::uint32_t> signer = {});
 
 state::audit::Origin audit_origin(const Viewer& viewer, const http::Request& request);
 

@@ -5,6 +5,7 @@
 #include <csignal>
 #include <set>
 
+#include "base/plural.hpp"
 #include "conf/lines.hpp"
 #include "exec/fd.hpp"
 #include "io/await.hpp"
@@ -147,8 +148,8 @@ Driver::Step Driver::take_over() {
         move_to(found ? after_phase(from) : after_failure(from, "nothing was taken over: " + found.error().text)));
   }
   if (!found) co_return fail(found.error());
-  const std::string words = fmt::format("took over {} job(s) with {} step(s) from Slurm {}", found->jobs, found->steps,
-                                        wire::release_name(found->protocol));
+  const std::string words = fmt::format("took over {} with {} from Slurm {}", count_text(found->jobs, "job"),
+                                        count_text(found->steps, "step"), wire::release_name(found->protocol));
   FLURM_AWAIT_VOID(adopt(std::move(*found)));
   if (state()->migration.phase != Phase::adopting) co_return Result<void>();
   FLURM_AWAIT_VOID(move_to(after_phase(state()->migration)));
@@ -181,8 +182,8 @@ Driver::Step Driver::write_back() {
                                ? after_phase(ours->migration)
                                : after_failure(ours->migration, "FLURM keeps the cluster: " + written.error().text)));
   if (written)
-    tell(fmt::format("wrote {} job(s) for Slurm {}; the previous files and FLURM's state are saved in {}",
-                     ours->jobs.size(), wire::release_name(ours->migration.slurm_protocol),
+    tell(fmt::format("wrote {} for Slurm {}; the previous files and FLURM's state are saved in {}",
+                     count_text(ours->jobs.size(), "job"), wire::release_name(ours->migration.slurm_protocol),
                      folder().kept_folder(ours->migration)));
   if (written && ours->settings.accounting) tell(std::string(kExportHint));
   co_return written;
@@ -226,8 +227,8 @@ Driver::Step Driver::await_slurm() {
       lost.empty() ? after_phase(from)
                    : after_failure(from, "slurmctld is running, but did not recover these jobs (see its log): " +
                                              some_of(lost))));
-  tell(fmt::format("slurmctld is responding at {} with {} job(s); {} missing", slurm.address.text(),
-                   lists.jobs.job_array.size(), lost.size()));
+  tell(fmt::format("slurmctld is responding at {} with {}; {} missing", slurm.address.text(),
+                   count_text(lists.jobs.job_array.size(), "job"), lost.size()));
   co_return Result<void>();
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/hostlist.hpp"
+#include "base/plural.hpp"
 #include "daemon/port.hpp"
 #include "io/await.hpp"
 #include "io/timer.hpp"
@@ -81,8 +82,8 @@ class Checker {
     if (!copy) copy = make_copy(folder, site_.configured, config_, io::now());
     if (!copy) return add(problem, "state", copy.error().text);
     add(good, "state",
-        fmt::format("{} job(s) with {} step(s); all state files were parsed completely", copy->import.jobs,
-                    copy->import.steps));
+        fmt::format("{} with {}; all state files were parsed completely", count_text(copy->import.jobs, "job"),
+                    count_text(copy->import.steps, "step")));
     for (const std::string& each : copy->import.obstacles) add(problem, "jobs", each);
     for (const std::string& each : copy->import.notes) add(warning, "jobs", each);
     copy_ = copy->state;

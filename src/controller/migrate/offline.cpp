@@ -2,6 +2,7 @@
 #include "migrate/offline.hpp"
 
 #include <unistd.h>
+#include "base/plural.hpp"
 #include "exec/fd.hpp"
 #include "io/clock.hpp"
 #include "migrate/copy.hpp"
@@ -107,10 +108,10 @@ Result<std::string> roll_back_offline(const OfflineRollback& rollback, const con
   const StateFolder folder(config.state_save_location);
   FLURM_TRY_VOID(check_up_to_date(state.migration, folder, rollback));
   FLURM_TRY_VOID(write_offline(replayed, rollback, config));
-  return fmt::format(
-      "wrote {} job(s) for Slurm {} as of log entry {}; the previous files and FLURM's state are saved in {}{}",
-      state.jobs.size(), wire::release_name(state.migration.slurm_protocol), replayed.index,
-      folder.kept_folder(state.migration), state.settings.accounting ? fmt::format("\n{}", kExportHint) : "");
+  return fmt::format("wrote {} for Slurm {} as of log entry {}; the previous files and FLURM's state are saved in {}{}",
+                     count_text(state.jobs.size(), "job"), wire::release_name(state.migration.slurm_protocol),
+                     replayed.index, folder.kept_folder(state.migration),
+                     state.settings.accounting ? fmt::format("\n{}", kExportHint) : "");
 }
 
 Result<void> check_not_rolled_back(const conf::Config& config, const std::string& controller,

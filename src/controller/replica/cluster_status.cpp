@@ -164,9 +164,9 @@ std::string to_text(const ClusterStatus& status) {
   for (const MemberStatus& member : status.members) {
     if (member.reached)
       out += fmt::format("{:<20} {:<12} {:<9} {:>6} {:>10} {:>6} {:>10.2f}\n", member.name, member.version,
-                         member.leads   ? "leads"
-                         : member.votes ? "follows"
-                                        : "joins",
+                         member.leads   ? "leader"
+                         : member.votes ? "follower"
+                                        : "joining",
                          member.term, member.applied, status.lag(member),
                          static_cast<double>(member.round_trip_us) / 1000);
     else

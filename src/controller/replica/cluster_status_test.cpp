@@ -75,9 +75,9 @@ TEST(ClusterStatus, who_is_away_makes_it_unhealthy_and_is_told_why) {
   EXPECT_TRUE(status.has_quorum());
   EXPECT_NE(to_json(status).find("\"reached\":false,\"error\":\"said \\\"no\\\"\\n\"}"), std::string::npos);
   EXPECT_NE(to_text(status).find("NOT HEALTHY"), std::string::npos);
-  status.drain = "the cluster takes no new jobs: \"move\"";
-  EXPECT_NE(to_json(status).find("\"drain\":\"the cluster takes no new jobs: \\\"move\\\"\","), std::string::npos);
-  EXPECT_TRUE(to_text(status).ends_with("the cluster takes no new jobs: \"move\"\n"));
+  status.drain = "job submission is disabled: \"move\"";
+  EXPECT_NE(to_json(status).find("\"drain\":\"job submission is disabled: \\\"move\\\"\","), std::string::npos);
+  EXPECT_TRUE(to_text(status).ends_with("job submission is disabled: \"move\"\n"));
   status.members[1].reached = false;
   EXPECT_FALSE(status.has_quorum());
   status.members[1].votes = status.members[2].votes = false;  // those two have just come

@@ -112,10 +112,8 @@ std::string to_text(const Versions& versions) {
         "{:<20} {:<12} {}\n", member.name, member.version.empty() ? "?" : member.version,
         member.formats.newest ? fmt::format("{} to {}", member.formats.oldest, member.formats.newest) : member.error);
   for (const state::Feature& feature : state::features())
-    out += fmt::format("{} {}: {}\n", "feature", feature.name,
-                       feature.since <= versions.in_use
-                           ? "on"
-                           : fmt::format("off until all controllers support format {}", feature.since));
+    if (feature.since > versions.in_use)
+      out += fmt::format("feature {}: off until all controllers support format {}\n", feature.name, feature.since);
   return out;
 }
 

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "base/plural.hpp"
 #include "replicated_log/backup.hpp"
 #include "replicated_log/founding.hpp"
 #include "state/cluster_state.hpp"
@@ -16,10 +17,11 @@ std::string restore_consequences(const state::ClusterState& state, std::size_t h
   std::string text = fmt::format(
       "Jobs submitted after the backup are lost, and jobs started after it are terminated.\n"
       "Job IDs continue at {}.\n"
-      "{} job(s) that were running continue if their nodes still have them.\n",
+      "Running jobs ({}) continue if their nodes still have them.\n",
       state.next_job_id, state.active.size());
   if (held != 0)
-    text += fmt::format("{} pending job(s) may have run since, and are held until 'scontrol release'.\n", held);
+    text += fmt::format("{} may have run since, and {} held until 'scontrol release'.\n",
+                        count_text(held, "pending job"), held == 1 ? "is" : "are");
   if (state.restored.reconciling)
     text += "Jobs that accounting records as finished get that result, and do not run again.\n";
   if (!state.restored.backup_time)

@@ -77,28 +77,6 @@ std::unexpected<Error> option_error(std::string_view where, std::string_view why
   return fail(Errc::einval, "{}", text);
 }
 
-/// Quotes group, and an unquoted # starts a comment, as in #SBATCH lines.
-Result<std::vector<std::string>> directive_words(std::string_view text) {
-  if (text.size() > kDirectiveBytesMax) return fail(Errc::einval, "longer than {} bytes", kDirectiveBytesMax);
-  std::vector<std::string> words;
-  char quote = 0;
-  bool is_in_word = false;
-  for (const char each : text) {
-    if (quote == 0 && each == '#') break;
-    if (quote == 0 && kDirectiveBlanks.contains(each)) {
-      is_in_word = false;
-      continue;
-    }
-    if (!std::exchange(is_in_word, true)) words.emplace_back();
-    if (quote == 0 ? each == '"' || each == '\'' : each == quote)
-      quote = quote == 0 ? each : '\0';
-    else
-      words.back() += each;
-  }
-  if (quote != 0) return fail(Errc::einval, "a quote is not closed");
-  return words;
-}
-
 /// "--name=value" or "--name value".
 Result<void> read_retry_words(const std::vector<std::string>& words, RetryOptions& out) {
   for (std::size_t i = 0; i < words.size(); ++i) {
@@ -164,6 +142,27 @@ void RetryOptions::complete_with(const RetryOptions& other) {
   if (!time_percent) time_percent = other.time_percent;
   if (!stall_timeout_s) stall_timeout_s = other.stall_timeout_s;
   if (!stall_file) stall_file = other.stall_file;
+}
+
+Result<std::vector<std::string>> directive_words(std::string_view text) {
+  if (text.size() > kDirectiveBytesMax) return fail(Errc::einval, "longer than {} bytes", kDirectiveBytesMax);
+  std::vector<std::string> words;
+  char quote = 0;
+  bool is_in_word = false;
+  for (const char each : text) {
+    if (quote == 0 && each == '#') break;
+    if (quote == 0 && kDirectiveBlanks.contains(each)) {
+      is_in_word = false;
+      continue;
+    }
+    if (!std::exchange(is_in_word, true)) words.emplace_back();
+    if (quote == 0 ? each == '"' || each == '\'' : each == quote)
+      quote = quote == 0 ? each : '\0';
+    else
+      words.back() += each;
+  }
+  if (quote != 0) return fail(Errc::einval, "a quote is not closed");
+  return words;
 }
 
 Result<RetryOptions> read_retry_directives(std::string_view script) {

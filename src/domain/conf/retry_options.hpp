@@ -47,4 +47,7 @@ struct RetryRules {
 Result<RetryRule> parse_retry_default(std::string_view text);
 Result<RetryRule> parse_retry_maximum(std::string_view text);
 
+/// Quotes group, and an unquoted # starts a comment, as in #SBATCH lines. Errors: einval.
+Result<std::vector<std::string>> directive_words(std::string_view text);
+
 }  // namespace flurm::conf

@@ -143,7 +143,10 @@ Plan Pass::run() {
     else
       for (std::size_t i = from; i < from + count; ++i) test(order_.empty() ? entries[i] : *order_[i]);
   }
-  if (has_backfill() && limits_.backfills_now && held_back_.size() != 0) backfill();
+  if (has_backfill() && limits_.backfills_now && held_back_.size() != 0)
+    backfill();
+  else
+    show_empty_plan();
   if (plan_.backfill.ended_early) keep_limit_reasons();
   tell();
   return std::move(plan_);
@@ -253,7 +256,8 @@ const Shape& Pass::bootable(const QueueEntry& entry) {
 std::int64_t Pass::planned_s(const QueueEntry& entry) {
   const model::Job& job = job_of(entry);
   const std::int64_t hard_s = duration_s(job.time_limit, &partition_of(entry));
-  if (limits_.by_predictions) return predicted_s(job, hard_s);
+  // The job that is asked about has to fit as it would in a real pass.
+  if (limits_.by_predictions && entry.id != limits_.focus) return predicted_s(job, hard_s);
   if (is_predicted(entry)) return corrected_s(job, hard_s);
   // Reservations go by the hard limit.
   const bool soft = inventory_.settings().time_min_as_soft_limit && job.request->time_min != 0 &&

@@ -2,6 +2,7 @@
 #pragma once
 #include <array>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,10 +35,13 @@ class Pass {
   std::optional<Forecast> forecast(JobId job) const;
   /// In the place of run(): what keeps a queued job waiting after it.
   Explanation examine(JobId job);
+  /// In the place of run(): see Planner::offers().
+  std::vector<StartOffer> offers(const std::vector<model::Job>& smallest);
 
  private:
   class Examination;
   class BackfillCycle;
+  class OfferSearch;
   /// What backfill may do for a job that cannot start now.
   struct Allowance {
     std::uint32_t plans = 0;     // searches for a later start
@@ -183,6 +187,8 @@ class Pass {
   std::string scattered_nodes(const Shape& shape) const;
 
   void backfill();
+  /// Calls `with_plan_`, if there is one, with the slots of a pass in which backfill has nothing to do.
+  void show_empty_plan();
   void answer_planned(std::uint32_t job, Forecast forecast);
   Spent plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance allowance);
   /// The earliest slot that also has the job's licenses. The duration grows if nodes have to reboot.
@@ -263,6 +269,7 @@ class Pass {
   std::vector<std::pair<std::size_t, std::size_t>> unnamed_;  // of planned_, with their numbers in Backfill::booked()
   KeptPlan& kept_plan_;
   Bitmap firm_nodes_;  // with BackfillOrder=predicted: those of partitions that are planned by time limits for now
+  std::function<void(Backfill&)> with_plan_;  // is called once all queued jobs have had their turns
   bool focus_is_excluded_ = false;  // from backfill, by a bf_max_job_* option
   Plan plan_;
 };

@@ -27,6 +27,10 @@ class Pass::BackfillCycle {
     const std::size_t all = turns_.size();
     for (std::size_t next = 0; drop_needless_turns(next); ++next) take(turns_[next]);
     if (slots_) pass_.plan_.backfill.kept = slots_->taken_over();
+    if (pass_.with_plan_) {
+      show_plan();
+      return true;
+    }
     for (const auto& [place, number] : pass_.unnamed_) {
       Bitmap nodes(pass_.cluster_.size());
       for (const NodeIndex node : slots_->booked_nodes(number)) nodes.set(node);
@@ -34,6 +38,8 @@ class Pass::BackfillCycle {
     }
     return turns_.size() == all;
   }
+
+  void show_plan() { pass_.with_plan_(slots()); }
 
  private:
   enum class Purpose : std::uint8_t {
@@ -277,6 +283,10 @@ class Pass::BackfillCycle {
   std::optional<Profile> profile_;
   std::optional<Backfill> slots_;
 };
+
+void Pass::show_empty_plan() {
+  if (with_plan_) BackfillCycle(*this).show_plan();
+}
 
 void Pass::backfill() {
   plan_.backfill = {.ran = true, .queue = static_cast<std::uint32_t>(held_back_.size())};

@@ -5,8 +5,11 @@
 
 #include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
+#include "acct/shared_limits.hpp"
+#include "base/plural.hpp"
 #include "base/words.hpp"
 #include "model/licenses.hpp"
+#include "sched/explain/free_resources.hpp"
 #include "sched/pass.hpp"
 #include "sched/select/limits.hpp"
 #include "sched/types/explain.hpp"
@@ -38,7 +41,7 @@ class Pass::Examination {
     if (!pass_.array_has_room(job_))
       name_running(
           add(JobReason::array_task_limit,
-              fmt::format("The job array is limited to {} running task(s).", job_.array->max_running)),
+              fmt::format("The job array is limited to {}.", count_text(job_.array->max_running, "running task"))),
           [&](const model::Job& other) { return other.array && other.array->array_job == job_.array->array_job; });
     if (pass_.queue_.jobs()[place_].limited == JobReason::reservation)
       add(JobReason::reservation, "The requested reservation does not exist, or the job has no access to it.");
@@ -55,6 +58,7 @@ class Pass::Examination {
           "Backfill does not consider the job: the jobs ahead of it reach a bf_max_job_* limit in "
           "SchedulerParameters.");
     add_what_the_pass_said();
+    out_.is_contested = out_.is_contested || shares_more_than_nodes() || has_ineligible_rival();
     return std::move(out_);
   }
 
@@ -65,16 +69,18 @@ class Pass::Examination {
     return out_.obstacles.emplace_back(Obstacle{reason, std::move(text), std::move(detail), about, partition_});
   }
 
-  /// Those that end first come first.
-  void name_running(Obstacle& obstacle, const std::function<bool(const model::Job&)>& holds) const {
-    std::vector<std::pair<TimeS, JobId>> all;
+  /// Those that matter most come first, and of them those that end first.
+  void name_running(Obstacle& obstacle, const std::function<bool(const model::Job&)>& holds,
+                    const std::function<bool(const model::Job&)>& matters_most = {}) const {
+    std::vector<std::tuple<bool, TimeS, JobId>> all;
     pass_.inventory_.for_each_held([&](JobId id, const Holding&) {
       if (const model::Job* other = view_.active.find(id.v); other && holds(*other))
-        all.emplace_back(pass_.inventory_.held_until(id), id);
+        all.emplace_back(matters_most && !matters_most(*other), pass_.inventory_.held_until(id), id);
     });
     std::ranges::sort(all);
     obstacle.job_count = all.size();
-    for (std::size_t i = 0; i < std::min(all.size(), Obstacle::kJobsMax); ++i) obstacle.jobs.push_back(all[i].second);
+    for (std::size_t i = 0; i < std::min(all.size(), Obstacle::kJobsMax); ++i)
+      obstacle.jobs.push_back(std::get<JobId>(all[i]));
   }
 
   bool waits_for_unlimited(const Forecast& forecast) const {
@@ -145,12 +151,14 @@ class Pass::Examination {
           break;
         case JobReason::part_time_limit:
           say("The job's time limit exceeds the partition's limit.",
-              fmt::format("MaxTime is {} minutes.", std::exchange(config->max_time, kInfinite32)));
+              fmt::format("MaxTime is {}.", count_text(std::exchange(config->max_time, kInfinite32), "minute")));
           break;
         case JobReason::part_node_limit:
           say("The requested node count is outside the partition's limits.",
-              fmt::format("The partition allows {} to {} node(s).", std::max(std::exchange(config->min_nodes, 0), 1U),
-                          std::min<std::size_t>(std::exchange(config->max_nodes, kInfinite32), info.nodes.count())));
+              fmt::format(
+                  "The partition allows {} to {}.", std::max(std::exchange(config->min_nodes, 0), 1U),
+                  count_text(std::min<std::size_t>(std::exchange(config->max_nodes, kInfinite32), info.nodes.count()),
+                             "node")));
           break;
         case JobReason::memory_limit:
           say("The job requests more memory than the partition allows.",
@@ -200,6 +208,7 @@ class Pass::Examination {
   void check_entry(const QueueEntry& entry) {
     Holding holding;
     const bool has_place = check_nodes(entry, holding);
+    out_.is_contested = out_.is_contested || meets_partial_reservation(entry);
     check_limits(entry, has_place ? &holding : nullptr);
     if (!entry.shape || pass_.has_licenses(entry)) return;
     name_running(add(JobReason::licenses, "Not enough licenses are free.",
@@ -238,11 +247,26 @@ class Pass::Examination {
     // A large cluster always has nodes out of service: they are named only if the job cannot do without them.
     if (fits_when_empty(shape, wanted & usable)) wanted &= usable;
     if (Bitmap away = wanted; away.and_not(usable).any())
-      add(JobReason::node_not_avail, "Required nodes are down, drained or not responding.", cluster_.hostlist(away),
+      add(JobReason::node_not_avail, "Required nodes are down, drained or not responding.", reasons_of(away),
           About::nodes);
     if (outcome == Outcome::busy || !pass_.placer_.fits(shape, job_.request->user_id, pass_.usage_, wanted, holding))
       name_holders(wanted, shape);
     return false;
+  }
+
+  /// "n[3-4]: Not responding; n6: DIMM errors"
+  std::string reasons_of(const Bitmap& nodes) const {
+    constexpr std::size_t kReasonsMax = 4;
+    std::map<std::string, Bitmap> by_reason;
+    nodes.for_each([&](std::size_t i) {
+      const std::string reason = view_.nodes.find(cluster_.node(static_cast<NodeIndex>(i)).id)->reason;
+      const bool has_room = by_reason.size() < kReasonsMax || by_reason.contains(reason);
+      by_reason.try_emplace(has_room ? reason : "", cluster_.size()).first->second.set(i);
+    });
+    std::string text;
+    for (const auto& [reason, some] : by_reason)
+      text += (text.empty() ? "" : "; ") + cluster_.hostlist(some) + (reason.empty() ? "" : ": " + reason);
+    return text;
   }
 
   bool fits_when_empty(const Shape& shape, const Bitmap& nodes) const {
@@ -276,37 +300,51 @@ class Pass::Examination {
     for (const std::size_t index : of_others) out_.obstacles[index].is_avoidable = true;
   }
 
-  void name_holders(const Bitmap& nodes, const Shape& shape) {
-    std::uint64_t free_cpus = 0, most_memory = 0, empty = 0;
-    std::map<std::string, std::uint64_t> free_gres;
-    for (const model::GresRequest& wish : shape.demand.gres) free_gres[wish.name] = 0;
-    nodes.for_each([&](std::size_t i) {
-      const auto index = static_cast<NodeIndex>(i);
-      const NodeInfo& node = cluster_.node(index);
-      for (std::size_t word = 0; word < cluster_.words(); ++word)
-        free_cpus +=
-            static_cast<std::uint64_t>(std::popcount(cluster_.cores(index)[word] & ~pass_.usage_.busy(index)[word])) *
-            node.cpus_per_core;
-      most_memory =
-          std::max(most_memory, node.memory_mib - std::min(node.memory_mib, pass_.usage_.at(index).memory_mib));
-      empty += pass_.usage_.idle(index) ? 1U : 0U;
-      for (const model::GresPool& pool : node.gres) {
-        std::uint64_t left = pool.count;
-        for (const model::GresShare& held : pass_.usage_.at(index).gres)
-          if (held.name == pool.name) left -= std::min(left, held.used_up());
-        if (free_gres.contains(pool.name)) free_gres[pool.name] += left;
-      }
+  void name_holders(const Bitmap& wanted, const Shape& shape) {
+    const Bitmap nodes = with_gres_of(shape, wanted & pass_.inventory_.usable());
+    const FreeResources free = free_resources(cluster_, pass_.usage_, nodes);
+    if (free.idle_nodes == nodes.count()) return;
+    std::string detail = fmt::format("Suitable nodes in service: {}, of which {} idle. Free: {}", nodes.count(),
+                                     free.idle_nodes, count_text(free.cpus, "CPU"));
+    std::vector<const model::GresRequest*> scarce;
+    for (const model::GresRequest& wish : shape.demand.gres) {
+      const std::uint64_t count = free.gres_count(wish.name, wish.type);
+      const std::string type = wish.type.empty() ? "" : wish.type + " ";
+      detail += ", " +
+                (wish.name == "gpu" ? count_text(count, type + "GPU") : fmt::format("{} {}{}", count, type, wish.name));
+      if (count < std::max({wish.per_job, wish.per_node * shape.demand.min_nodes, std::uint64_t{1}}))
+        scarce.push_back(&wish);
+    }
+    if (shape.demand.counts_memory) detail += fmt::format(", and at most {} MiB on one node", free.node_memory_mib);
+    const auto is_scarce = [&](const model::GresShare& held) {
+      return std::ranges::any_of(scarce, [&](const model::GresRequest* wish) {
+        return held.name == wish->name && (wish->type.empty() || held.type == wish->type);
+      });
+    };
+    const auto is_on_nodes = [&](const model::Job& other) {
+      return std::ranges::any_of(pass_.inventory_.holding(other.id).shares,
+                                 [&](const Share& share) { return nodes.test(share.node); });
+    };
+    const auto holds_scarce = [&](const model::Job& other) {
+      return std::ranges::any_of(pass_.inventory_.holding(other.id).shares, [&](const Share& share) {
+        return nodes.test(share.node) && std::ranges::any_of(share.gres, is_scarce);
+      });
+    };
+    name_running(add(JobReason::resources, "Other jobs are using the required resources.", detail + ".", About::nodes),
+                 is_on_nodes, holds_scarce);
+  }
+
+  /// Those of the nodes that have the generic resource of a job that requests one kind.
+  Bitmap with_gres_of(const Shape& shape, Bitmap nodes) const {
+    if (shape.demand.gres.size() != 1) return nodes;
+    const model::GresRequest& wish = shape.demand.gres.front();
+    Bitmap(nodes).for_each([&](std::size_t i) {
+      if (std::ranges::none_of(cluster_.node(static_cast<NodeIndex>(i)).gres, [&](const model::GresPool& pool) {
+            return pool.name == wish.name && (wish.type.empty() || pool.has_type(wish.type));
+          }))
+        nodes.clear(i);
     });
-    if (empty == nodes.count()) return;
-    std::string free =
-        fmt::format("Suitable nodes: {}, of which {} idle. Free: {} CPU(s)", nodes.count(), empty, free_cpus);
-    for (const auto& [name, count] : free_gres) free += fmt::format(", {} {}", count, name);
-    if (shape.demand.counts_memory) free += fmt::format(", and at most {} MiB on one node", most_memory);
-    name_running(add(JobReason::resources, "Other jobs are using the required resources.", free + ".", About::nodes),
-                 [&](const model::Job& other) {
-                   return std::ranges::any_of(pass_.inventory_.holding(other.id).shares,
-                                              [&](const Share& share) { return nodes.test(share.node); });
-                 });
+    return nodes;
   }
 
   /// Without free nodes, backfill may still have met a limit with the resources that the job would get later.
@@ -364,21 +402,69 @@ class Pass::Examination {
           (answer.reason == JobReason::bad_constraints || answer.reason == JobReason::part_node_limit) && entry.shape &&
           entry.shape->required.any();
       const bool is_own = entry.job == place_ || (job_.het && entry.id == job_.het->leader());
-      if (is_own || counted[entry.job] || answer.started || !(holds_back[entry.job] || stops || names_nodes) ||
-          !shares_nodes[entry.partition] || entry.reservation != own.reservation)
+      if (is_own || counted[entry.job] || answer.started || !shares_nodes[entry.partition]) continue;
+      out_.is_contested = true;
+      if (!(holds_back[entry.job] || stops || names_nodes) || entry.reservation != own.reservation ||
+          (!stops && answer.planned == 0 && lacks_nodes_in_service(entry)))
         continue;
       counted[entry.job] = true;
       ahead.push_back(entry.id);
     }
     if (ahead.empty()) return;
-    out_.ahead = std::max(out_.ahead, ahead.size());
     Obstacle& behind =
         add(JobReason::priority,
-            fmt::format("{} job(s) are ahead in the queue{}.", ahead.size(),
+            fmt::format("{} ahead in the queue{}.", count_text(ahead.size(), "job is", "jobs are"),
                         view_.settings.backfill ? "; this job can be backfilled only if it delays none of them" : ""));
     behind.job_count = ahead.size();
     ahead.resize(std::min(ahead.size(), Obstacle::kJobsMax));
     behind.jobs = std::move(ahead);
+  }
+
+  /// Backfill reserves nothing for such a job, so it delays nobody.
+  bool lacks_nodes_in_service(const QueueEntry& entry) {
+    constexpr std::size_t kShapesMax = 200;
+    const Bitmap& usable = pass_.inventory_.usable();
+    if (!pass_.has_backfill() || !entry.shape || entry.shape->required.any()) return false;
+    if (const auto known = lacks_nodes_.find(entry.shape); known != lacks_nodes_.end()) return known->second;
+    if (lacks_nodes_.size() == kShapesMax) return false;
+    return lacks_nodes_[entry.shape] = !entry.shape->nodes.subset_of(usable) &&
+                                       !pass_.placer_.place_when_idle(*entry.shape, entry.shape->nodes & usable);
+  }
+
+  /// As in Slurm, a job that a reservation stops blocks no other. Those can then take its unreserved nodes.
+  bool meets_partial_reservation(const QueueEntry& entry) const {
+    if (!entry.shape || !out_.forecast) return false;
+    const TimeS end = out_.forecast->start + duration_s(job_.time_limit, &pass_.partition_of(entry));
+    for (ReservationIndex i = 0; i < view_.reservations.size(); ++i) {
+      const model::Reservation& reservation = pass_.reservations_.config(i);
+      const Bitmap& reserved = pass_.reservations_.nodes(i);
+      if (i != entry.reservation && reservation.period(pass_.now_).meets(pass_.now_, end) &&
+          reserved.intersects(entry.shape->nodes) &&
+          !(reservation.whole_nodes && entry.shape->nodes.subset_of(reserved)))
+        return true;
+    }
+    return false;
+  }
+
+  /// Backfill reserves neither room under a limit nor, by default, licenses.
+  bool shares_more_than_nodes() const {
+    if (!job_.request->licenses.empty() && !pass_.limits_.options.bf_licenses) return true;
+    if (!view_.books || !(view_.settings.enforce & model::enforce_flag::limits)) return false;
+    return std::ranges::any_of(split_names(job_.partition), [&](std::string_view name) {
+      const std::uint32_t qos = acct::partition_qos(*view_.books, cluster_.partition_named(name));
+      return acct::has_shared_limit(*view_.books, acct::claimant(job_, qos));
+    });
+  }
+
+  /// A job with a dependency is not in the pass's queue yet.
+  bool has_ineligible_rival() const {
+    bool found = false;
+    view_.pending.for_each([&](std::uint64_t, const auto& other) {
+      found = other->priority != 0 && (!other->dependencies.empty() || !other->staged_in()) &&
+              (view_.settings.multifactor || other->priority >= job_.priority || other->partition != job_.partition);
+      return !found;
+    });
+    return found;
   }
 
   /// Some reasons arise only from the moment of the job's turn: its other components, or the place that backfill found.
@@ -404,6 +490,7 @@ class Pass::Examination {
   const model::Job& job_;
   std::string partition_;     // that is being looked at, where the job has several
   std::deque<Shape> shapes_;  // the placer remembers shapes by their addresses
+  std::map<const Shape*, bool> lacks_nodes_;
   Explanation out_;
 };
 

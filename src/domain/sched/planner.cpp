@@ -10,6 +10,7 @@
 #include "sched/select/limits.hpp"
 #include "sched/timeline/possible.hpp"
 #include "sched/types/explain.hpp"
+#include "sched/types/offer.hpp"
 
 namespace flurm::sched {
 namespace {
@@ -110,6 +111,13 @@ Explanation Planner::examine(const View& view, const Limits& limits, JobId job, 
   kept_->update(view, now);
   const Limits trial = focused_on(job, limits);
   return kept_->pass(view, trial, now).examine(job);
+}
+
+std::vector<StartOffer> Planner::offers(const View& view, const Limits& limits, const std::vector<model::Job>& smallest,
+                                   TimeS now) {
+  kept_->update(view, now);
+  const Limits trial = focused_on({}, limits);
+  return kept_->pass(view, trial, now).offers(smallest);
 }
 
 TimeS Planner::likely_start(const View& view, const Limits& limits, JobId job, TimeS now) {

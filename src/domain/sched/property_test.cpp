@@ -247,7 +247,7 @@ RC_GTEST_PROP(PlanProperty, ExplanationsSayWhatPassesDo, ()) {
     for (const Remedy& remedy : told.remedies) {
       World changed = w;
       changed.view.pending.set(job->id.v, std::make_shared<const model::Job>(remedy.changed));
-      RC_ASSERT(is_started(changed.plan(), job->id));
+      RC_ASSERT(is_started(changed.plan(), job->id) == remedy.starts_now);
     }
     if (told.starts_now || told.is_ineligible) return true;
     RC_ASSERT(told.forecast.value_or(Forecast{}).start.v == after.view.pending.find(job->id.v)->start_time.v);

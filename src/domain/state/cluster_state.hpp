@@ -62,7 +62,7 @@ struct Drain {
   TimeS since;
   std::string reason;  // may be empty
   /// What a refused submitter is told.
-  std::string text() const { return "the cluster takes no new jobs" + (reason.empty() ? "" : ": " + reason); }
+  std::string text() const { return "job submission is disabled" + (reason.empty() ? "" : ": " + reason); }
   bool operator==(const Drain&) const = default;
 };
 

@@ -165,7 +165,7 @@ TEST(Drain, new_jobs_are_refused_and_the_rest_goes_on) {
   const TimeS since = w.state.drain.since;
   const Reply refused = w.run(w.job());
   EXPECT_EQ(refused.code, Errc::submissions_disabled);
-  EXPECT_EQ(refused.text, "the cluster takes no new jobs: new disks");
+  EXPECT_EQ(refused.text, "job submission is disabled: new disks");
   EXPECT_EQ(w.state.jobs.size(), 1u);
   w.start(waiting);
   EXPECT_EQ(w.shown(waiting), "RUNNING");

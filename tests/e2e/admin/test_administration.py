@@ -24,7 +24,7 @@ class Drain(unittest.TestCase):
         self.assertIn("new disks", self.c.flurm("cluster", "status"))
         before = self.c.squeue("%i", "-t", "all")
         told = self.c.refused("sbatch", "--wrap", "true")
-        self.assertIn("the cluster takes no new jobs: new disks on Friday", told)
+        self.assertIn("job submission is disabled: new disks on Friday", told)
         self.c.refused("sbatch", "--test-only", "--wrap", "true")
         self.assertEqual(self.c.squeue("%i", "-t", "all"), before)
         self.c.run("scontrol", "update", f"JobId={waiting}", "Comment=still here")

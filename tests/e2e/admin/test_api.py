@@ -16,7 +16,8 @@ as_root = unittest.skipUnless(os.geteuid() == 0, "needs other users")
 SLEEP = ("--wrap", "sleep 600")
 # For a held job and an idle node, without accounting or a request body.
 REFUSED_HERE = {"/api/jobs/{job}/usage": 409, "/api/jobs/{job}/output": 409, "/api/history": 409,
-                "/api/history/{job}": 409, "/api/nodes/{node}/drain": 400, "/api/nodes/{node}/resume": 409,
+                "/api/history/{job}": 409, "/api/history/{job}/output": 409, "/api/history/{job}/script": 409,
+                "/api/nodes/{node}/drain": 400, "/api/nodes/{node}/resume": 409,
                 "/api/sign-in/links": 403, "/api/sign-in": 403, "/api/sign-out/user": 403}
 
 
@@ -112,7 +113,7 @@ class OpenCluster(unittest.TestCase):
     def test_a_name_stays_text(self):
         job = self.c.submit("-H", "-J", os.fsdecode(b'caf\xe9 "\x1b[2J\x9b'))
         self.assertEqual(self.c.ask(f"/api/jobs/{job}")["name"], 'café "\x1b[2J\x9b')
-        self.assertIn('(café "?[2J??)', self.c.flurm("explain", job))
+        self.assertIn('(café "?[2J??, ', self.c.flurm("explain", job))
 
     def test_all_that_is_in_the_way(self):
         c = self.c
@@ -123,7 +124,7 @@ class OpenCluster(unittest.TestCase):
             reasons(told),
             ["JobHeldUser", "Dependency", "BeginTime", "PartitionDown", "PartitionTimeLimit", "Resources", "Licenses"])
         self.assertEqual(told["obstacles"][-1]["jobs"][0]["job"]["label"], holder)
-        self.assertEqual(told["start"]["certainty"], "unknown")
+        self.assertEqual((told["start"]["certainty"], told["start"]["never"]), ("unknown", True))
         self.assertRegex(told["obstacles"][-1]["jobs"][0]["text"], "^holds solver")
 
     def test_the_deciding_cause_comes_first(self):
@@ -200,7 +201,7 @@ class OpenCluster(unittest.TestCase):
         self.start("-N2", "--gres=gpu:1", "-t60")
         told = c.ask(f"/api/jobs/{c.submit('--gres=gpu:2')}/explain")
         self.assertEqual(told["remedies"], ["--gpus-per-node=1"])
-        self.assertIn("Free: 6 CPU(s), 2 gpu,", told["obstacles"][0]["detail"])
+        self.assertIn("Free: 6 CPUs, 2 GPUs,", told["obstacles"][0]["detail"])
         self.assertEqual(c.ask("/api/status")["gpus"], {"allocated": 2, "idle": 2, "unavailable": 0})
 
     def test_what_an_ended_job_used(self):
@@ -274,7 +275,7 @@ class ClosedCluster(unittest.TestCase):
                 c.ask("/api/" + path, user, status=status)
             (obstacle,) = c.ask(f"/api/jobs/{own}/explain", user)["obstacles"]
             self.assertEqual((obstacle["jobs"], obstacle["other_jobs"], obstacle["detail"]), ([], 1, ""))
-            self.assertIn("1 other job(s)", c.tool("explain", own, user="nobody").stdout)
+            self.assertIn("1 other job\n", c.tool("explain", own, user="nobody").stdout)
             self.assertNotIn("debug", c.ask("/metrics"))
             c.ask("/api/nodes/n1", user, status=403)
             self.assertEqual(c.ask("/api/priorities", c.token("daemon"))["ids"], [])
@@ -328,7 +329,8 @@ class ClosedCluster(unittest.TestCase):
             told = c.ask(f"/api/jobs/{job}/explain")
             self.assertEqual(reasons(told), ["Resources", "AssocGrpCpuLimit"])
             self.assertEqual([told["obstacles"][told["cause"]][key] for key in ("text", "detail")],
-                             ["Account lab has GrpTRES=cpu=3.", "Requested: 4; already used: 1."])
+                             ["Account lab has GrpTRES=cpu=3.", "Requested: 4."])
+            self.assertTrue(told["start"]["never"])
 
     @as_root
     def test_who_cancelled_a_job_while_the_name_service_hangs(self):

@@ -8,7 +8,7 @@ from harness import runner
 from harness.cluster import wait_for
 from harness.observed import ObservedWithAccounting, ours_only
 
-CONF = "MinJobAge=2\nJobAcctGatherFrequency=1\nJobAcctGatherParams=OverMemoryKill\n"
+CONF = "MinJobAge=2\nJobAcctGatherFrequency=1\nJobAcctGatherParams=OverMemoryKill\nAccountingStoreFlags=job_script\n"
 JOBS = {
     "array": ("-a1-5", "--wrap=test $SLURM_ARRAY_TASK_ID != 2"),
     "exit_code": ("-n2", "--mem=300", "--wrap=srun -Jsolver true; nosuch"),
@@ -37,6 +37,15 @@ class History(unittest.TestCase):
         wait_for(lambda: not c.squeue("%i", "-tall"), 120, "the purge")
         wait_for(lambda: all(row["End"] != "Unknown" for row in c.sacct("-a", form="End")), 60, "the records")
         cls.root = c.token()
+
+    def test_output_and_script_are_the_owners(self):
+        c, path = self.c, "/api/history/" + self.jobs["exit_code"]
+        self.assertIn(" nosuch: ", c.ask(path + "/output", c.token("daemon"))["text"])
+        for viewer in (c.token("daemon"), self.root):
+            self.assertIn("srun -Jsolver true", c.ask(path + "/script", viewer)["script"])
+        c.ask(path + "/output", self.root, status=403)
+        for part in ("/output", "/script"):
+            c.ask(path + part, c.token("bin"), status=404)
 
     def rows(self, query="", viewer=None):
         rows, cursor = [], ""
@@ -88,7 +97,7 @@ class History(unittest.TestCase):
 
     def test_why_jobs_failed(self):
         reports = {kind: self.c.ask(f"/api/jobs/{job}/explain", self.root) for kind, job in self.jobs.items()}
-        self.assertNotIn("failure", reports.pop("array"))
+        self.assertEqual(reports.pop("array")["array"]["failed_tasks"], "2")
         self.assertEqual([each["failure"]["kind"] for each in reports.values()], list(reports))
         self.assertRegex(reports["memory"]["advice"][0], r"^--mem=\d+M or more")
         self.assertEqual(reports["cancelled"]["failure"]["text"], "The job was cancelled by user root.")

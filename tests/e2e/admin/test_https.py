@@ -84,6 +84,10 @@ class Https(unittest.TestCase):
     def test_required(self):
         with Site("HttpTls=require") as c:
             self.assertEqual(c.status_of("/api/jobs", None), 403)
+            plain = http.client.HTTPConnection("127.0.0.1", c.http_port)
+            self.addCleanup(plain.close)
+            plain.request("GET", "/")
+            self.assertEqual(plain.getresponse().headers["Location"], f"https://127.0.0.1:{c.http_port}/")
             for start in (b"\x16", b"\x16\x03\x01\x00\x05hello"):  # clients that stall or send nonsense
                 self.enterContext(socket.create_connection(("127.0.0.1", c.http_port))).sendall(start)
             c.run("flurm", "backup", "create", "saved")

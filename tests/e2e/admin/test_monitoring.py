@@ -24,6 +24,11 @@ TROUBLES = {
     "FlurmNotHealthy": {"flurm_health_problems": ("0+0", "1+0")},
     "FlurmNoLeader": {"flurm_consensus_is_leader": ("1+0", "0+0")},
     "FlurmNodeDown": {"flurm_nodes_down": ("0+0", "1+0")},
+    "FlurmNodesDrained": {'flurm_nodes_in_state{state="drained"}': ("1+0", "1+0"),
+                          'flurm_nodes_in_state{state="draining"}': ("0+0", "1+0"),
+                          "flurm_nodes_total": ("10+0", "10+0")},
+    "FlurmGpusIdleInJobs": {'flurm_partition_idle_allocated_gpus{partition="a"}': ("2+0", "3+0"),
+                            'flurm_gpus{state="allocated"}': ("8+0", "8+0")},
     "FlurmJobBacklog": {"flurm_jobs_pending": ("10000+0", "10001+0")},
     "FlurmUnreachable":
     {'up{job="flurm",instance="a"}': ("0+0", "0+0"), 'up{job="flurm",instance="b"}': ("1+0", "0+0")},

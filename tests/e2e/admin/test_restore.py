@@ -111,7 +111,7 @@ class Restore(unittest.TestCase):
         c.run("touch", "go")
         c.wait_end(second)
         c.lose_controller()
-        self.assertIn("1 pending job(s) may have run", c.flurm("backup", "restore", "--dry-run", "backup"))
+        self.assertIn("1 pending job may have run", c.flurm("backup", "restore", "--dry-run", "backup"))
         for invalid in ("0", "2", "12x", "99999999"):
             self.assertIn("--next-job-id", c.flurm_refused("backup", "restore", "--next-job-id", invalid, "backup"))
         self.assertIn("Job IDs continue at 500", c.flurm("backup", "restore", "--next-job-id=500", "backup"))

@@ -74,7 +74,7 @@ class Spool(FaultTest):
         c = self.site()
         self.fill_spool()
         c.submit(script="true")
-        wait_health(c, "1 node(s) cannot launch jobs")
+        wait_health(c, "1 node cannot launch jobs")
         c.run("scontrol", "update", "nodename=n1", "state=drain", "reason=disk ordered")
         wait_for(lambda: "cannot launch" not in c.try_run(c.bin + "/flurm", "health").stdout, 30, "no such problem")
 

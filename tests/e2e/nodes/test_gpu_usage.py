@@ -57,6 +57,22 @@ class Accounted(unittest.TestCase):
         wait_use(site, step, (170, 750), "TRESUsageInTot", "sacct")
         self.assertEqual(gpu_use(site, step, "TRESUsageInMax", "sacct"), (130, 400))
 
+    def test_the_report_after_the_end(self):
+        with GpuSite(accounting=True, extra="JobAcctGatherFrequency=task=1\nMinJobAge=2") as site:
+            jobs = {}
+            for percent in (0, 30):
+                job, (pid,) = site.start_step("--gres=gpu:2")
+                self.gpus.use(0, pid, percent, 800)
+                wait_use(site, job + ".0", (percent, 800))
+                os.kill(pid, 9)
+                site.end_jobs()
+                jobs[job] = f"GPUs    {percent / 100} of 2 and 800 MiB at peak"
+                self.assertIn(jobs[job], site.run("flurm", "explain", job))
+            wait_for(lambda: not site.squeue("%i", "-tall"), 60, "the purge")
+            for job, line in jobs.items():
+                told = site.run("flurm", "explain", job)
+                self.assertEqual((line in told, "No sample showed any use" in told), (True, "0.0" in line))
+
     def test_energy_of_the_steps_gpus(self):
         site, gpus = self.site, self.gpus
         for gpu in range(4):
@@ -130,7 +146,7 @@ class Sampling(unittest.TestCase):
                 job, (pid,) = site.start_step("-wn1", "--gres=gpu:2")
                 gpus.use(0, pid, 30, 800)
                 site.run("salloc", "--no-shell", "-wn2", "--gres=gpu:2")
-                wait_for(lambda: "1 of 2 allocated GPU(s) have been idle" in site.run("flurm", "explain", job), 60)
+                wait_for(lambda: "1 of 2 allocated GPUs has been idle" in site.run("flurm", "explain", job), 60)
                 self.assertRegex(site.run("flurm", "explain", job), "GPUs +0.3 of 2")
                 scrape = ("curl", "-s", "--noproxy", "*", f"http://127.0.0.1:{site.http_port}/metrics")
                 wait_for(lambda: 'idle_allocated_gpus{partition="debug"} 3' in site.run(*scrape), 60, "the metric")
@@ -142,7 +158,7 @@ class Sampling(unittest.TestCase):
             job, _ = site.start_step("--gres=gpu:1")
             site.run("sed", "-i", "s/Frequency=3600/Frequency=1/", site.conf)
             site.run("scontrol", "reconfigure")
-            wait_for(lambda: "have been idle" in site.run("flurm", "explain", job), 60, "ten samples")
+            wait_for(lambda: "has been idle" in site.run("flurm", "explain", job), 60, "ten samples")
 
     def test_disabled(self):
         with Driver("nvml"), GpuSite(extra=MEASURED + "JobAcctGatherParams=DisableGPUAcct") as site:

@@ -13,6 +13,7 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "state/accounting.hpp"
 #include "translate/sibling_messages.hpp"
 
 namespace flurm::ctld {
@@ -138,6 +139,21 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     words += (words.empty() ? "" : "\n") + warning;
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
+}
+
+Result<model::Job> trial_job(const state::ClusterState& state, const state::SubmitJob& command, TimeS now) {
+  model::JobRequest request = command.request;
+  FLURM_TRY(const state::ChargedTo charged_to, state::find_charged_to(state, request, command.partitions));
+  model::Job job;
+  job.id = state.federation.job_id(state.next_job_id);
+  job.request = std::make_shared<const model::JobRequest>(std::move(request));
+  job.assoc = charged_to.assoc;
+  job.qos = charged_to.qos;
+  job.partition = command.partitions;
+  job.time_limit = command.time_limit;
+  job.priority = state.lowest_priority;
+  job.submit_time = now;
+  return job;
 }
 
 void offer_to_siblings(const Controller& c, state::SubmitJob& command, const wire::JobDesc& desc) {

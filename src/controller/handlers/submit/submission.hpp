@@ -28,6 +28,9 @@ struct Checked {
 io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
                                    std::uint32_t het_offset = kNoVal32);
 
+/// The job that the command would add to the queue, for the planner's trials. Errors: those of find_charged_to().
+Result<model::Job> trial_job(const state::ClusterState& state, const state::SubmitJob& command, TimeS now);
+
 /// In a federation, lets the job run on other clusters.
 void offer_to_siblings(const Controller& c, state::SubmitJob& command, const wire::JobDesc& desc);
 

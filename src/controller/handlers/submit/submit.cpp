@@ -110,19 +110,9 @@ io::Task<Answer> job_will_run(Controller& c, Call call) {
   auto [checked, words] = co_await checking;
   if (!checked) co_return refusal(call, without_words(checked.error()), std::move(words));
   auto snapshot = c.replica.snapshot();
-  model::JobRequest request = checked->request;
-  const auto charged_to = state::find_charged_to(*snapshot, request, checked->partitions);
-  if (!charged_to) co_return refusal(call, charged_to.error());
-  model::Job job;
-  job.id = snapshot->federation.job_id(snapshot->next_job_id);
-  job.request = std::make_shared<const model::JobRequest>(std::move(request));
-  job.assoc = charged_to->assoc;
-  job.qos = charged_to->qos;
-  job.partition = checked->partitions;
-  job.time_limit = checked->time_limit;
-  job.priority = snapshot->lowest_priority;
-  job.submit_time = io::now();
-  auto foretelling = foretold(c, call, snapshot, std::move(job), std::move(words));
+  auto job = trial_job(*snapshot, *checked, io::now());
+  if (!job) co_return refusal(call, job.error());
+  auto foretelling = foretold(c, call, snapshot, std::move(*job), std::move(words));
   co_return co_await foretelling;
 }
 

@@ -1,4 +1,5 @@
 // The page's copy of the cluster, kept up by the controller's events, and its other requests.
+import {useTimeZone} from './dom.js';
 
 export const cluster = {jobs: new Map(), nodes: new Map(), about: {}, ready: false, version: 0};
 let clockOffset = 0;
@@ -19,14 +20,14 @@ async function request(path, more) {
 export const ask = async (path, method = 'GET', body) => (await request(path, {method, body: JSON.stringify(body)})).json();
 
 // For what is no event. The function that is returned asks again when the answer is old, or was for another `key`.
-// `path` may be a function that gives it.
+// `path` and `seconds` may be functions that give them.
 export function polled(path, seconds, changed) {
   let answer = {}, asking = false, due = 0, lastKey;
   return key => {
     if (!asking && (Date.now() >= due || key !== lastKey)) {
       [asking, lastKey] = [true, key];
       ask(path.call?.() ?? path).then(value => answer = {value}, ({message, status}) => answer = {error: message, status}).then(() => {
-        [asking, due] = [false, Date.now() + (answer.error && answer.status !== 404 ? 3 : seconds) * 1000];
+        [asking, due] = [false, Date.now() + (answer.error && ![400, 403, 404, 409].includes(answer.status) ? 3 : seconds.call?.() ?? seconds) * 1000];
         changed();
       });
     }
@@ -38,6 +39,7 @@ const handlers = {
   begin(about) {
     Object.assign(cluster, {jobs: new Map(), nodes: new Map(), about, ready: false});
     clockOffset = about.now - Date.now() / 1000;
+    useTimeZone(about);
   },
   nodes({changed, gone}) {
     for (const name of gone) cluster.nodes.delete(name);

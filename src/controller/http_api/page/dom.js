@@ -30,6 +30,7 @@ export function fill(parent, ...children) {
 
 export const section = (title, ...children) => el('section', {}, el('h2', {}, title), ...children);
 export const note = text => el('p', {class: 'faint'}, text);
+export const command = text => el('code', {class: 'command'}, text);
 export const jobLink = job => el('a', {href: `#job?id=${job.id}`}, job.label);
 export const jobState = job => el('span', {class: job.state}, job.state.toLowerCase().replaceAll('_', ' '));
 export const list = items => el('ul', {}, items.filter(Boolean).map(item => el('li', {}, item)));
@@ -57,13 +58,27 @@ export const options = pairs => pairs.map(([value, text]) => el('option', {value
 export const sum = (items, key) => items.reduce((all, each) => all + each[key], 0);
 export const count = new Intl.NumberFormat('en').format;
 export const memory = mib => mib < 10240 ? `${Math.round(mib)} MiB` : `${count(Math.round(mib / 1024))} GiB`;
-const dayAndTime = new Intl.DateTimeFormat([], {month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', hourCycle: 'h23'});
-export const moment = seconds => seconds && Math.abs(seconds) < 8e12 ? dayAndTime.format(seconds * 1000) : '';
+export const counted = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 export function span(seconds) {
-  const part = (unit, of) => Math.floor(Math.max(seconds, 0) / unit % of);
+  const part = (unit, of) => Math.floor(Math.max(seconds, 0) / unit % of), rest = (number, unit) => number ? ` ${number} ${unit}` : '';
   if (seconds < 3600) return seconds < 60 ? `${part(1, 60)} s` : `${part(60, 60)} min`;
-  return seconds < 86400 ? `${part(3600, 24)} h ${part(60, 60)} min` : `${part(86400, Infinity)} d ${part(3600, 24)} h`;
+  return seconds < 86400 ? `${part(3600, 24)} h${rest(part(60, 60), 'min')}` : `${part(86400, Infinity)} d${rest(part(3600, 24), 'h')}`;
 }
+
+// All times are in the controller's zone, like those in its sentences.
+export const zone = {name: 'UTC', offset: 0, format: null};
+export function useTimeZone({time_zone, utc_offset = 0, now}) {
+  Object.assign(zone, {name: `UTC${utc_offset ? `${utc_offset > 0 ? '+' : ''}${utc_offset / 3600}` : ''}`, offset: utc_offset, format: null});
+  try {
+    const {format} = new Intl.DateTimeFormat('sv-SE', {timeZone: time_zone ?? '', dateStyle: 'short', timeStyle: 'medium'});
+    if (format(1000 * now) === dateAndTime(now)) Object.assign(zone, {name: time_zone, format});
+  } catch {
+    // The browser does not know that name, so the present offset stands for all times.
+  }
+}
+export const dateAndTime = seconds =>
+  zone.format?.(1000 * seconds) ?? new Date(1000 * (seconds + zone.offset)).toISOString().slice(0, 19).replace('T', ' ');
+export const moment = seconds => seconds && Math.abs(seconds) < 2e11 ? dateAndTime(seconds).slice(0, 16) : '';
 
 // "n[01-03,7],m1" as single names.
 export function hosts(list) {

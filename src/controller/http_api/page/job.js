@@ -1,8 +1,8 @@
 // One job: what it is, why it waits or what it used, its steps and nodes over time, and what its user may do with it.
 import {ask, cluster, isOnNodes, isRemote, isWaiting, now, polled} from './cluster.js';
 import {count, definitions, el, fill, hosts, jobState, memory, moment, note, section, span, table} from './dom.js';
-import {explained} from './explanation.js';
-import {outputTail, usageCharts} from './live.js';
+import {explained, requested} from './explanation.js';
+import {outputTail, script, usageCharts} from './live.js';
 import {chart, endOf} from './plan.js';
 
 const LANES_MAX = 64;
@@ -11,7 +11,7 @@ const facts = (job, record) => definitions({
   State: el('span', {id: 'state'}, jobState(job)), User: job.user, Account: job.account, QOS: job.qos,
   Partition: job.partition, Nodes: job.node_count, CPUs: job.cpus, Memory: job.memory_mib && memory(job.memory_mib), GPUs: job.gpus,
   'Time limit': job.time_limit_minutes ? span(60 * job.time_limit_minutes) : 'none', Submitted: moment(job.submit_time),
-  Started: record && moment(job.start_time), Ended: record && moment(job.end_time), 'Exit code': record?.exit_code, Directory: record?.work_dir,
+  Started: record && moment(job.start_time), Ended: record && moment(job.end_time), 'Exit code': record?.exit_code,
 });
 
 const recordedSteps = ({steps, step_count}) => section('Steps',
@@ -34,11 +34,15 @@ function overTime(job, steps, allocation) {
 export function job(main, parameters) {
   const id = Number(parameters.get('id')), head = el('div', {class: 'tools'}), body = el('div', {class: 'stack'});
   const failure = el('p', {class: 'bad', role: 'alert'});
-  const explanation = polled(`api/jobs/${id}/explain`, 15, update), details = polled(`api/jobs/${id}`, 3, update);
+  // The last task of an array has the array's ID, so a task is asked about by its label.
+  let subject = id;
+  const explanation = polled(() => `api/jobs/${subject}/explain`, 15, update), details = polled(`api/jobs/${id}`, 3, update);
   const attempts = polled(`api/jobs/${id}/attempts`, 60, update);  // they outlive the job
   const steps = new Map();  // the controller forgets a step at its end
-  const recorded = polled(`api/history/${id}`, 60, update), usage = usageCharts(id, update), output = outputTail(id, update), foot = el('div', {});
-  main.append(head, failure, body, usage.element, output.element, foot);
+  const base = () => `api/${cluster.jobs.has(id) || !cluster.ready ? 'jobs' : 'history'}/${id}`, isWholeArray = parameters.has('array');
+  const recorded = polled(`api/history/${id}`, 60, update), usage = usageCharts(id, update), output = outputTail(base, update);
+  const request = el('div', {}), source = script(base), foot = el('div', {});
+  main.append(head, failure, body, output.element, usage.element, request, source, foot);
 
   const button = (title, order, {label}) => el('button', {value: label, onclick() {
     if (order === 'cancel' && !confirm(`Cancel job ${label}?`)) return;
@@ -56,20 +60,29 @@ export function job(main, parameters) {
     const {user, operator} = cluster.about, queued = cluster.jobs.get(id) ?? (cluster.ready ? null : details().value);
     const isActive = queued && (isWaiting(queued) || isOnNodes(queued) || isRemote(queued));
     const record = !isActive && (queued || cluster.ready || details().error) ? recorded() : {}, shown = queued ?? record.value?.job;
-    output.update(queued && user === queued.user && !isWaiting(queued) && queued.nodes);
+    output.update(shown && !isWholeArray && user === shown.user && !isWaiting(shown) && shown.nodes);
     if (!shown) {
       [head, foot].forEach(part => fill(part));
       const recalled = record.error && attempts().value;
       if (recalled) return fill(body, explained(recalled));
       return fill(body, note(record.error ? `Job ${id} is not in the queue: ${record.error}.` : 'Loading…'));
     }
-    const may = isActive && (operator || user === shown.user), told = explanation(shown.state + shown.reason + isRemote(shown));
-    const more = queued && details(shown.state).value, hasCharts = may && ['RUNNING', 'SUSPENDED'].includes(shown.state);
+    const [, array] = shown.label.match(/^(\d+)_\d+$/) ?? [], isOwn = operator || user === shown.user;
+    subject = array && !isWholeArray ? shown.label : id;
+    const told = explanation(shown.state + shown.reason + isRemote(shown)), more = queued && details(shown.state).value;
+    if (isWholeArray) {
+      fill(head, el('h1', {}, `Job array ${id}: ${shown.name}`), el('a', {href: `#history?q=${id}`}, 'All tasks'));
+      const {summary, array: tasks} = told.value ?? {};
+      return fill(body, told.value ? explained(isWaiting(shown) ? told.value : {summary, array: tasks}) : note(told.error ?? 'Loading…'));
+    }
+    const may = isActive && (isOwn || more?.may_change), hasCharts = isOwn && ['RUNNING', 'SUSPENDED'].includes(shown.state);
     if (more) noteSteps(more.steps);
-    fill(head, el('h1', {}, `${shown.label} ${shown.name}`),
+    fill(head, el('h1', {}, `Job ${shown.label}: ${shown.name}`), array && el('a', {href: `#job?id=${array}&array`}, 'Whole array'),
       may && isWaiting(shown) && (shown.held ? button('Release', 'release', shown) : button('Hold', 'hold', shown)), may && button('Cancel', 'cancel', shown));
     fill(body, facts(shown, record.value), told.value ? explained(told.value, hasCharts) : note(told.error ?? 'Loading…'));
     usage.update(shown, hasCharts);
+    fill(request, told.value?.request && requested(told.value.request));
+    source.hidden = !(isOwn && told.value?.request?.batch);
     fill(foot, record.value?.steps.length ? recordedSteps(record.value)
       : queued && shown.state !== 'REVOKED' && overTime(shown, [...steps.values()], more?.allocation ?? []));
   }

@@ -6,16 +6,16 @@ const share = (used, all) => used != null && meter(used, all, used >= all ? 'bad
 
 function limitCells({name, resource, limit, used}) {
   const shown = resource === 'minutes' ? minutes => span(60 * minutes) : resource === 'mem' && !name.includes('Mins') ? memory : count;
-  return [name.includes('TRES') ? `${name} ${resource}` : name, used == null ? shown(limit) : [`${shown(used)} of ${shown(limit)}`, share(used, limit)]];
+  return [name.includes('TRES') ? `${name} ${resource}` : name, shown(limit), used != null && [shown(used), share(used, limit)]];
 }
 
 const ofUser = ({user, enforced, limits}) => section(`Limits of ${user}`,
-  limits.length ? [table(['Set on', 'Limit', 'Use'], limits.map(each => [each.owner, ...limitCells(each)])),
+  limits.length ? [table(['Set on', 'Limit', 'Value', 'In use'], limits.map(each => [each.owner, ...limitCells(each)])),
     note(enforced ? 'Where a QOS and an association set the same limit, that of the QOS applies.' : 'Limits are not enforced (AccountingStorageEnforce).')]
     : note('No QOS or association limits apply.'));
 
-const ofQos = all => section('QOS', all.length ? table(['QOS', 'Priority', 'Usage factor', 'Limit', 'Use'], all.flatMap(qos =>
-  (qos.limits.length ? qos.limits.map(limitCells) : [['none', '']]).map((cells, i) =>
+const ofQos = all => section('QOS', all.length ? table(['QOS', 'Priority', 'Usage factor', 'Limit', 'Value', 'In use'], all.flatMap(qos =>
+  (qos.limits.length ? qos.limits.map(limitCells) : [['none', '', '']]).map((cells, i) =>
     [...i ? ['', '', ''] : [qos.name, qos.priority, qos.usage_factor], ...cells]))) : note('QOS need accounting.'));
 
 const ofLicenses = all => all.length > 0 && section('Licenses', table(['License', 'Reserved', 'Use'],

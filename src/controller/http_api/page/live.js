@@ -1,6 +1,6 @@
 // What a job's nodes report: its use over time, and the end of its output. Each part is an element and its update.
 import {timeChart} from './charts.js';
-import {polled} from './cluster.js';
+import {ask, polled} from './cluster.js';
 import {count, el, memory, options} from './dom.js';
 
 export function usageCharts(id, changed) {
@@ -33,9 +33,17 @@ export function usageCharts(id, changed) {
 // As a terminal would leave it: without color codes, and with only the last state of a progress bar.
 const plainText = text => text.replace(/\x1b\[[\d;?]*[A-Za-z]/g, '').split('\n').map(line => line.split('\r').findLast(Boolean) ?? '').join('\n');
 
-export function outputTail(id, changed) {
+// `base` gives the path of the job, in the queue or in the history.
+export function script(base) {
+  const text = el('pre', {tabindex: 0, role: 'region', 'aria-label': 'Script'});
+  return el('details', {hidden: '', ontoggle({target}) {
+    if (target.open) ask(`${base()}/script`).then(answer => answer.script, error => error.message).then(shown => text.textContent = shown);
+  }}, el('summary', {}, 'Script'), text);
+}
+
+export function outputTail(base, changed) {
   const stream = el('select', {'aria-label': 'Stream', oninput: changed}, options([['stdout', 'Standard output'], ['stderr', 'Standard error']]));
-  const output = polled(() => `api/jobs/${id}/output?stream=${stream.value}`, 3, changed);
+  const output = polled(() => `${base()}/output?stream=${stream.value}`, () => base().includes('history') ? 300 : 3, changed);
   const about = el('span', {class: 'faint'}), text = el('pre', {tabindex: 0, role: 'region', 'aria-label': 'Output'});
   const element = el('section', {hidden: ''}, el('div', {class: 'tools'}, el('h2', {}, 'Output'), stream, about), text);
   let drawn;
@@ -43,7 +51,7 @@ export function outputTail(id, changed) {
   return {element, update(isAvailable) {
     element.hidden = !isAvailable;
     if (!isAvailable) return;
-    const {value, error} = output(stream.value);
+    const {value, error} = output(base() + stream.value);
     const description = error ?? (value ? `${value.path} (${value.truncated ? 'the end of ' : ''}${count(value.size)} bytes)` : 'Loading…');
     if (about.textContent !== description) about.textContent = description;
     text.hidden = !value?.text;

@@ -1,6 +1,7 @@
 // The frame of the page. A view is a function that fills <main> and returns what brings it up to date.
 import {destroyCharts} from './charts.js';
-import {ask, cluster, follow} from './cluster.js';
+import {ask, cluster, follow, polled} from './cluster.js';
+import {zone} from './dom.js';
 import {goodput} from './goodput.js';
 import {history as pastJobs} from './history.js';
 import {job} from './job.js';
@@ -10,14 +11,23 @@ import {accounts, controllers} from './overviews.js';
 import {plan} from './plan.js';
 import {queue} from './queue.js';
 import {trends} from './trends.js';
+import {where} from './where.js';
 
-const views = new Map(Object.entries({queue, history: pastJobs, job, nodes, node, plan, trends, goodput, limits, accounts, controllers}));
+const views = new Map(Object.entries({queue, where, history: pastJobs, job, nodes, node, plan, trends, goodput, limits, accounts, controllers}));
 const one = selector => document.querySelector(selector);
 const linkInAddress = () => location.hash.match(/^#sign-in\?link=(.*)/)?.[1];
-let update = null, updated = 0, wasReady = false, hadJobs = false;
+let update = null, updated = 0, wasReady = false, hadJobs = false, role;
+
+const status = polled('api/status', 5, showTrouble);
+function showTrouble() {
+  const {status: word, problems = []} = cluster.ready && status().value?.health || {};
+  const textContent = problems.length ? `The cluster is ${word}: ${problems.join('; ')}.` : '';
+  if (one('#trouble').textContent !== textContent) Object.assign(one('#trouble'), {textContent, hidden: !textContent});
+}
 
 function draw() {
   if (!cluster.about.cluster || document.hidden) return;
+  showTrouble();
   // A long queue is shown while it loads. After a reconnection, the old picture stays until the new one is complete.
   if (update && !cluster.ready && (wasReady || (hadJobs && Date.now() - updated < 300))) return;
   hadJobs = cluster.jobs.size > 0;
@@ -98,9 +108,12 @@ if (link) {
 }
 
 follow(() => {
-  const {user, proxied} = cluster.about;
+  const {user, proxied, operator, administrator} = cluster.about, previousRole = role;
+  role = `${operator} ${administrator}`;
+  if (role !== previousRole) update = null;  // views have other buttons then
   showConnection(cluster.ready ? 'live' : 'loading', 'good', '');
   one('#cluster').textContent = cluster.about.cluster;
+  one('#zone').textContent = zone.name;
   Object.assign(one('#user'), {textContent: proxied ? user : user ? `Sign out ${user}` : 'Sign in', disabled: proxied});
   draw();
 }, error => showConnection('not connected', 'bad', error.message)).then(refusal => {

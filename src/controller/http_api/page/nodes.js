@@ -13,14 +13,15 @@ export const nodeAddress = name => `#node?${new URLSearchParams({name})}`;
 const tileOf = (node, isReserved) => el('a', {class: isReserved ? 'node in-reservation' : 'node', href: nodeAddress(node.name)},
   el('b', {}, node.name), badge(stateOf(node, isReserved)),
   RESOURCES.filter(([key]) => node[key]).map(each => meter(node[`${each[0]}_used`], node[each[0]], each[0], `${useOf(node, each)} ${each[1]}`)),
-  el('div', {class: 'faint'}, node.reason || `${node.cpus_used} of ${node.cpus} CPUs`));
+  el('div', {class: 'faint'}, node.reason || `${node.cpus_used} of ${node.cpus} CPUs`),
+  node.gpus > 0 && el('div', {class: 'faint', title: node.gres}, `${node.gpus_used} of ${node.gpus} GPUs`));
 
 const reservationTable = all => all?.length > 0 && section('Reservations', table(['Name', 'Nodes', 'From', 'Until', 'For'], all.map(each => [
   each.name + (each.maintenance ? ' (maintenance)' : ''), [each.whole_nodes ? each.nodes : `cores of ${each.nodes}`, ' ', each.licenses],
   moment(each.start_time), moment(each.end_time), [each.users, each.groups, each.accounts].filter(Boolean).join(', ')])));
 
 export function nodes(main, parameters) {
-  const search = field(searchBox('Name, state, reason or feature'), parameters, 'q', update), reservations = polled('api/reservations', 5, update);
+  const search = field(searchBox('Name, state, reason, feature or GPU'), parameters, 'q', update), reservations = polled('api/reservations', 5, update);
   const totals = el('div', {class: 'tools'}), picture = el('div', {class: 'nodes'}), below = el('div', {});
   let drawn = [], drawnReserved;
   main.append(el('div', {class: 'tools'}, search, totals), picture, below);
@@ -30,10 +31,11 @@ export function nodes(main, parameters) {
     fill(below, reservationTable(all));
     if (!cluster.about.sees_nodes) return fill(totals, note('Only operators can view nodes (PrivateData=nodes).'));
     const word = search.value.toLowerCase(), words = node =>
-      [node.name, stateOf(node, reserved.has(node.name)), reserved.has(node.name) ? 'reserved' : '', node.reason, node.features].join(' ').toLowerCase();
+      [node.name, stateOf(node, reserved.has(node.name)), reserved.has(node.name) ? 'reserved' : '', node.reason, node.features, node.gres].join(' ').toLowerCase();
     const found = [...cluster.nodes.values()].filter(node => words(node).includes(word));
     fill(totals, RESOURCES.filter(([key]) => sum(found, key)).map(([key, name, shown]) =>
       el('span', {class: key}, `■ ${shown(sum(found, `${key}_used`))} of ${shown(sum(found, key))} ${name}`)),
+    found.length === 0 && note('No node matches.'),
     found.length > TILES_MAX && el('span', {class: 'faint'}, `Showing the first ${count(TILES_MAX)} of ${count(found.length)} nodes.`));
     fill(picture, found.slice(0, TILES_MAX).map((node, i) =>
       drawn[i] === node && drawnReserved === reserved_nodes ? picture.children[i] : tileOf(node, reserved.has(node.name))));

@@ -1,13 +1,13 @@
 // Accounts and controllers, each at a glance.
 import {cluster, isOnNodes, isWaiting, polled} from './cluster.js';
-import {count, el, fill, meter, note, section, sum, table} from './dom.js';
+import {count, el, fill, list, meter, note, section, sum, table} from './dom.js';
 import {members} from './federation.js';
 
 const ACCOUNTS_MAX = 500;
 const jobsWith = word => `#queue?${new URLSearchParams({q: word})}`;
 
 export function accounts(main) {
-  const past = polled('api/accounts', 60, update), body = main.appendChild(el('div', {}));
+  const past = polled('api/accounts', 60, update), body = main.appendChild(el('div', {class: 'wrapped'}));
 
   function update() {
     const all = new Map(), of = name => all.get(name) ?? all.set(name, {name, running: 0, pending: 0, cpus: 0, gpus: 0}).get(name);
@@ -21,7 +21,7 @@ export function accounts(main) {
       account.gpus += job.gpus;
     }
     const rows = [...all.values()].sort((a, b) => b.cpus - a.cpus), cpus = sum(rows, 'cpus');
-    const percent = part => part == null ? '' : `${(100 * part).toFixed(1)} %`;
+    const percent = part => part == null ? '' : `${(100 * part).toFixed(1)}%`;
     fill(body, section('Usage by account',
       table(['Account', 'Running', 'Pending', 'GPUs', 'CPUs', 'Share of used CPUs', 'Billed hours', 'Share of usage', 'Shares'],
         rows.slice(0, ACCOUNTS_MAX).map(each => [
@@ -36,13 +36,14 @@ export function accounts(main) {
 
 export function controllers(main) {
   const status = polled('api/cluster/status', 2, update), federation = polled('api/v1/federation', 5, update);
+  const summary = polled('api/status', 5, update);
   const body = main.appendChild(el('div', {class: 'stack'}));
   const role = each => el('span', {class: each.reached ? 'good' : 'bad', title: each.error},
     !each.reached ? 'unreachable' : each.leads ? 'leader' : each.votes ? 'follower' : 'non-voting');
 
   function update() {
-    const {value, error} = status(), membership = federation().value;
-    fill(body, !value ? note(error ?? 'Loading…') : section(value.healthy ? 'All controllers are healthy' : value.quorum ? 'Degraded' : 'No quorum',
+    const {value, error} = status(), membership = federation().value, problems = summary().value?.health.problems ?? [];
+    fill(body, problems.length > 0 && section('Problems', list(problems)), !value ? note(error ?? 'Loading…') : section(value.healthy ? 'All controllers are healthy' : value.quorum ? 'Degraded' : 'No quorum',
       table(['Controller', 'State', 'Version', 'Term', 'Applied', 'Lag', 'Round trip'], value.details.map(each =>
         [each.name, role(each), each.version, each.term, each.applied, each.lag, each.round_trip_us ? `${each.round_trip_us / 1000} ms` : ''])),
       note(`This page is served by ${value.asked}.`), value.accounting && note(`${value.accounting.waiting} accounting records are queued.`),

@@ -1,6 +1,6 @@
 // The coming hours: who runs where until when, whom backfill has planned after them, and which nodes are unavailable.
 import {cluster, isOnNodes, isWaiting, now, polled} from './cluster.js';
-import {count, el, field, fill, hosts, moment, note, options, searchBox} from './dom.js';
+import {count, dateAndTime, el, field, fill, hosts, moment, note, options, searchBox} from './dom.js';
 import {nodeAddress} from './nodes.js';
 
 const LANES_MAX = 100, ROWS_MAX = 8, ROW_PX = 20, TICKS = 6;
@@ -10,7 +10,7 @@ export function chart(lanes, from, until) {
   const at = time => 100 * (Math.min(Math.max(time, from), until) - from) / (until - from);
   const ticks = Array.from({length: TICKS}, (_, i) => from + i * (until - from) / TICKS).map(time =>
     el('span', {class: 'tick faint', style: {left: `${at(time)}%`}},
-      until - from > 86400 ? moment(time) : new Date(time * 1000).toTimeString().slice(0, until - from > 1800 ? 5 : 8)));
+      until - from > 86400 ? moment(time) : dateAndTime(time).slice(11, until - from > 1800 ? 16 : 19)));
   const lane = (name, rows, children) => el('div', {class: 'lane'},
     el('span', {title: name}, name), el('div', {class: 'track', style: {height: `${Math.max(rows, 1) * ROW_PX + 1}px`}}, children));
   return [lane('', 1, ticks), ...lanes.map(([name, bars]) => {

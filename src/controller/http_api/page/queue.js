@@ -1,6 +1,7 @@
 // The queue. Only the rows in sight exist as elements, however many jobs there are.
 import {cluster, isOnNodes, isRemote, isWaiting, now, polled} from './cluster.js';
 import {count, el, field, fill, hosts, jobLink, jobState, options, searchBox, span} from './dom.js';
+import {selection} from './selection.js';
 
 const ROW_PX = 32, SPARE_ROWS = 10, SHORT_QUEUE = 2000;
 const hasEnded = job => !isOnNodes(job) && !isWaiting(job) && !isRemote(job);
@@ -8,18 +9,23 @@ const since = job => isWaiting(job) || isRemote(job) ? job.submit_time : job.sta
 const seconds = job => (hasEnded(job) ? job.end_time : now()) - since(job);
 let priorities = new Map();  // they change with time, so they are not among the events
 const priorityOf = job => isWaiting(job) ? priorities.get(job.id) : undefined;
+const leftUntil = job => isOnNodes(job) && job.end_time || Infinity;
+const expectedAt = job => isWaiting(job) && job.start_time > now() ? job.start_time : Infinity;
+const fromNow = (prefix, time) => isFinite(time) ? prefix + span(time - now()) : '';
 const COLUMNS = [
   {title: 'Job', value: job => job.id, shown: jobLink},
-  {title: 'Name', value: job => job.name},
+  {title: 'Name', value: job => job.name, class: 'long'},
   {title: 'User', value: job => job.user, class: 'wide'},
   {title: 'Account', value: job => job.account, class: 'wide'},
   {title: 'Partition', value: job => job.partition, class: 'wide'},
-  {title: 'State', value: job => isOnNodes(job) ? 0 : hasEnded(job) ? 2 : 1, shown: jobState, class: 'state'},
+  {title: 'State', value: job => isOnNodes(job) ? -Infinity : hasEnded(job) ? 1 : -(priorityOf(job) ?? 0), shown: jobState, class: 'state'},
   {title: 'CPUs', value: job => job.cpus, class: 'wide number'},
   {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number'},
   {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide'},
   {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide'},
-  {title: 'Nodes / reason', value: job => isWaiting(job) ? job.reason : job.nodes},
+  {title: 'Time left', value: leftUntil, shown: job => fromNow('', leftUntil(job)), class: 'wide'},
+  {title: 'Expected start', value: expectedAt, shown: job => fromNow('in ', expectedAt(job)), class: 'wide start'},
+  {title: 'Nodes / reason', value: job => isWaiting(job) ? job.reason : job.nodes, shown: job => el('div', {}, isWaiting(job) ? job.reason : job.nodes), class: 'long reason'},
 ];
 const STATES = {running: isOnNodes, pending: isWaiting, ended: hasEnded};
 
@@ -46,14 +52,15 @@ export function queue(main, parameters) {
     [order, direction] = [column, order === column ? -direction : 1];
     refilter();
   }}, column.title)));
-  const found = el('span', {class: 'faint', id: 'found'}), body = el('tbody', {onkeydown: moveFocus});
-  const whole = el('div', {}, el('table', {}, el('thead', {}, el('tr', {}, heads)), body));
+  const selected = selection(() => rows.map(row => row.job), drawRows), ticks = (tag, box) => cluster.about.user && el(tag, {class: 'tick-box'}, box);
+  const found = el('span', {class: 'faint', id: 'found'}), body = el('tbody', {onkeydown: moveFocus, onchange: selected.toggle});
+  const whole = el('div', {}, el('table', {}, el('thead', {}, el('tr', {}, ticks('th', selected.all), heads)), body));
   const scroller = el('div', {class: 'scroller', onscroll: drawRows}, whole);
   const own = cluster.about.user && el('button', {onclick() {
     search.value = `user:${cluster.about.user}`;
     search.oninput();
   }}, 'My jobs');
-  main.append(el('div', {class: 'tools'}, search, own, state, partition, found), scroller);
+  main.append(el('div', {class: 'tools'}, search, own, state, partition, found, selected.tools), scroller);
   search.onkeydown = event => {
     if (event.key !== 'ArrowDown') return;
     event.preventDefault();
@@ -89,7 +96,8 @@ export function queue(main, parameters) {
     const first = Math.max(Math.min(Math.floor(scroller.scrollTop / ROW_PX) - SPARE_ROWS, rows.length - inSight), 0);
     Object.assign(whole.style, {height: `${(rows.length + 1) * ROW_PX}px`, paddingTop: `${first * ROW_PX}px`});
     fill(body, rows.slice(first, first + inSight).map(({job}) =>
-      el('tr', {}, COLUMNS.map(column => el('td', {class: column.class}, (column.shown ?? column.value)(job))))));
+      el('tr', {}, ticks('td', selected.box(job)), COLUMNS.map(column => el('td', {class: column.class}, (column.shown ?? column.value)(job))))));
+    selected.show(body);
   }
 
   function update() {

@@ -5,7 +5,7 @@ import {count, el, field, memory, options, span} from './dom.js';
 
 const allocation = (title, key, color, shown) => timeChart(title, [
   {name: 'allocated', color, value: point => point[key] ? point[`${key}_used`] : null},
-  {name: 'in all', color: 'faint', dashed: true, value: point => point[key]}], shown);
+  {name: 'total', color: 'faint', dashed: true, value: point => point[key]}], shown);
 
 export function trends(main, parameters) {
   const hours = field(el('select', {'aria-label': 'Period'}, options([[1, 'Last hour'], ['', 'Last day'], [168, 'Last week']])),

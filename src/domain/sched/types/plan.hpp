@@ -148,6 +148,7 @@ struct Forecast {
 Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now);
 
 struct Explanation;
+struct StartOffer;
 
 /// The same with a memory: a call costs what has changed since the last view, not what there is. Answers are those of
 /// the functions above. For one thread at a time; holds on to the last view's maps.
@@ -172,6 +173,8 @@ class Planner {
   TimeS likely_start(const View& view, const Limits& limits, JobId job, TimeS now);
   /// A pass, and all that is in the way of one queued job after it; for explain() of sched/types/explain.hpp.
   Explanation examine(const View& view, const Limits& limits, JobId job, TimeS now);
+  /// For the cost of one pass, what would start at once (sched/types/offer.hpp): one for each of `smallest`.
+  std::vector<StartOffer> offers(const View& view, const Limits& limits, const std::vector<model::Job>& smallest, TimeS now);
 
  private:
   struct Kept;

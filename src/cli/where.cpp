@@ -1,0 +1,58 @@
+// cli/where.cpp — see where.hpp.
+#include "cli/where.hpp"
+
+#include <cctype>
+#include <filesystem>
+
+#include "exec/fd.hpp"
+
+namespace flurm::cli {
+namespace {
+
+/// The #SBATCH lines before the first command; none unless the file is a script.
+std::optional<std::string> directives_of(const std::string& path) {
+  constexpr std::size_t kScriptBytesMax = std::size_t{64} << 20;
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(path, error)) return std::nullopt;
+  const std::string script = exec::read_file(path, kScriptBytesMax).value_or("");
+  if (!script.starts_with("#!")) return std::nullopt;
+  std::string lines = "\n";
+  for (std::string_view rest = script; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    if (const std::size_t first = line.find_first_not_of(" \t\r"); first != line.npos && line[first] != '#') break;
+    if (line.starts_with("#SBATCH")) lines.append(line) += '\n';
+  }
+  return lines;
+}
+
+std::string quoted_word(std::string_view word) {
+  std::string out = "'";
+  for (const char each : word) out += each == '\'' ? R"('"'"')" : each == '\n' ? " " : std::string(1, each);
+  return out + "' ";
+}
+
+std::string percent_encoded(std::string_view text) {
+  std::string out;
+  for (const char each : text) {
+    const auto byte = static_cast<unsigned char>(each);
+    out += std::isalnum(byte) != 0 ? std::string(1, each) : fmt::format("%{:02X}", byte);
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<void> print_availability(const ObserveOptions& options, const std::vector<std::string>& arguments) {
+  std::string text;
+  for (const std::string& word : arguments) {
+    if (const auto directives = word.starts_with('-') ? std::nullopt : directives_of(word)) {
+      text.insert(0, *directives);
+      break;
+    }
+    text += quoted_word(word);
+  }
+  return print_report(options, "/api/where", false, text.empty() ? "" : "options=" + percent_encoded(text) + "&");
+}
+
+}  // namespace flurm::cli

@@ -1,0 +1,161 @@
+// http_api/job_questions.cpp — see job_questions.hpp.
+#include "http_api/job_questions.hpp"
+
+#include "base/words.hpp"
+#include "http_api/availability.hpp"
+#include "http_api/causes.hpp"
+#include "http_api/explanation.hpp"
+#include "http_api/node_health.hpp"
+#include "http_api/own_jobs.hpp"
+#include "io/clock.hpp"
+#include "io/worker.hpp"
+#include "translate/scheduler_view.hpp"
+
+namespace flurm::api {
+namespace {
+
+/// The UID of a deleted user may have been given to another.
+bool is_own_record(const Viewer& viewer, const wire::JobRec& record) {
+  return record.uid == viewer.uid && (record.user.empty() || same_word(record.user, viewer.name));
+}
+
+http::Response script_response(const Asked& asked, const std::string& script) {
+  return asked.answer(Report{Json::object().set("script", script), ""});
+}
+
+}  // namespace
+
+io::Task<Result<PastJob>> JobQuestions::look_up(const Asked& asked, std::uint32_t flags) {
+  Result<PastJob> past = fail(Errc::invalid_job_id);
+  auto looking = accounting_worker().run([&] {
+    UserNames names(controller_.users);
+    past = find_past_job(accounting_, names, asked, flags);
+  });
+  co_await looking;
+  co_return past;
+}
+
+io::Task<std::optional<ArraySummary>> JobQuestions::summarize_array(const Asked& asked) {
+  const State& state = *asked.state;
+  const auto label = parse_label(asked.subject);
+  if (!label || label->task || label->component) co_return std::nullopt;
+  const JobId id{label->id};
+  const model::Job* queued = state.job(id);
+  if (queued && (!queued->array || queued->array->array_job != id)) co_return std::nullopt;
+  std::optional<ArraySummary> summary;
+  auto counting = accounting_worker().run([&] {
+    summary.emplace(state, asked.viewer, id);
+    if (summary->is_complete() || !state.settings.accounting) return;
+    AccountingReader reader(accounting_, asked);
+    UserNames names(controller_.users);
+    // Without accounting, the summary says how many tasks it lacks.
+    for (const wire::JobRec& record :
+         reader.jobs(records_of(id.v, wire::JobCond::no_steps)).value_or(std::vector<wire::JobRec>()))
+      if (reader.shows(record)) summary->add_past(job_of_record(state, names, record));
+  });
+  co_await counting;
+  co_return summary->empty() ? std::nullopt : std::move(summary);
+}
+
+io::Task<Result<Report>> JobQuestions::explain_one(const Asked& asked, const ArraySummary* array) {
+  const State& state = *asked.state;
+  const auto queued = find_job(state, asked.viewer, asked.subject);
+  if (queued && (*queued)->state.pending()) {
+    Report report;
+    auto explaining = explaining_.run([&, &job = **queued] {
+      report =
+          explanation(planner_, state, *asked.config, controller_.backfill_policy, asked.viewer, job, array, io::now());
+      if (asked.viewer.manages(job))
+        add_failed_nodes(report, state, controller_.recovery_policy.bad_nodes.mode, job, io::now());
+    });
+    co_await explaining;
+    co_return report;
+  }
+  Result<PastJob> past = fail(Errc::invalid_job_id);
+  if (!queued && state.settings.accounting) {
+    auto looking = look_up(asked);
+    past = co_await looking;
+  }
+  if (!queued && !array) {
+    // In a federation, the first error names the cluster to ask.
+    if (!state.settings.accounting ||
+        (!past && past.error().code == Errc::invalid_job_id && !state.federation.members.empty()))
+      co_return fail(queued.error());
+    if (!past) co_return fail(past.error());
+    if (!past->job.state.ended())
+      co_return fail(Errc::invalid_job_id,
+                     "the job is no longer in the queue, and accounting has no record of its end");
+  }
+  const model::Job& job = queued ? **queued : past ? past->job : array->any_task();
+  LiveUsage usage;
+  RunDetails details{.array = array};
+  if (queued && has_live_usage(job) && asked.viewer.manages(job)) {
+    auto asking = live_usage(controller_, state, job);
+    usage = co_await asking;
+    details.usage = &usage;
+  }
+  if (is_cancelled_by_other(job)) {
+    // The name service may hang, and the worker for explanations serves all users.
+    auto naming = io::on_worker(
+        controller_.loop, [&users = controller_.users, uid = job.cancelled_by] { return UserNames(users).of(uid); });
+    details.canceller = co_await naming;
+  }
+  Report report = run_explanation(state, asked.viewer, job, details, io::now());
+  if (queued && asked.viewer.manages(job))
+    add_failed_nodes(report, state, controller_.recovery_policy.bad_nodes.mode, job, io::now());
+  co_return report;
+}
+
+io::Task<http::Response> JobQuestions::explain(const Asked& asked) {
+  auto summarizing = summarize_array(asked);
+  const std::optional<ArraySummary> array = co_await summarizing;
+  auto explaining = explain_one(asked, array ? &*array : nullptr);
+  const Result<Report> report = co_await explaining;
+  co_return asked.answer(report);
+}
+
+io::Task<http::Response> JobQuestions::explain_all(const Asked& asked) {
+  http::Response response;
+  auto explaining = explaining_.run([&, limits = ctld::scheduler_limits(*asked.config, controller_.backfill_policy)] {
+    response = asked.answer(own_jobs(planner_, limits, asked, io::now()));
+  });
+  co_await explaining;
+  co_return response;
+}
+
+io::Task<http::Response> JobQuestions::where(const Asked& asked) {
+  return availability(controller_, explaining_, planner_, asked);
+}
+
+io::Task<http::Response> JobQuestions::past_output(const Asked& asked) {
+  auto looking = look_up(asked);
+  Result<PastJob> past = co_await looking;
+  if (!past) co_return refusal(past.error());
+  if (!is_own_record(asked.viewer, past->record)) co_return refusal(403, "only the job's owner can view its output");
+  auto request = std::make_shared<model::JobRequest>(*past->job.request);
+  request->group_id = asked.viewer.gid;  // the user may have left the job's group
+  past->job.request = std::move(request);
+  auto reading = output_of(controller_, asked, past->job);
+  co_return co_await reading;
+}
+
+io::Task<http::Response> JobQuestions::past_script(const Asked& asked) {
+  auto looking = look_up(asked, wire::JobCond::scripts_only | wire::JobCond::no_steps);
+  const Result<PastJob> past = co_await looking;
+  if (!past) co_return refusal(past.error());
+  if (!is_own_record(asked.viewer, past->record) && !asked.viewer.is_operator)
+    co_return refusal(403, "only the job's owner and operators can view its script");
+  if (past->record.script.empty())
+    co_return refusal(409, "accounting has no script of this job (AccountingStoreFlags=job_script)");
+  co_return script_response(asked, past->record.script);
+}
+
+http::Response job_script(const Asked& asked) {
+  const auto job = find_job(*asked.state, asked.viewer, asked.subject);
+  if (!job) return refusal(job.error());
+  if (!asked.viewer.manages(**job)) return refusal(403, "only the job's owner and operators can view its script");
+  if (!(*job)->request->batch || !(*job)->payload) return refusal(409, "only a batch job has a script");
+  return script_response(asked, (*job)->payload->script);
+}
+
+}  // namespace flurm::api

@@ -1,0 +1,105 @@
+// http_api/job_request.cpp — see job_request.hpp.
+#include "http_api/job_request.hpp"
+
+#include "base/words.hpp"
+#include "conf/values.hpp"
+#include "exec/output_pattern.hpp"
+
+namespace flurm::api {
+namespace {
+
+/// "gres:gpu:a100:2,cpu:4" is "gpu:a100:2" for the prefix "gres:".
+std::string gres_items(std::string_view list, std::string_view prefix) {
+  std::string items;
+  for (const std::string_view each : split_names(list))
+    if (each.starts_with(prefix)) items.append(items.empty() ? "" : ",").append(each.substr(prefix.size()));
+  return items;
+}
+
+/// As options of sbatch, with the defaults that the controller has filled in.
+std::string options_text(const State& state, const model::Job& job) {
+  const model::JobRequest& r = *job.request;
+  std::string text;
+  const auto add = [&](std::string_view name, const std::string& value) {
+    if (!value.empty()) text += fmt::format("{}--{}={}", text.empty() ? "" : " ", name, value);
+  };
+  const auto count = [](std::uint32_t value, std::uint32_t unset) {
+    return value > 1 && value < unset ? std::to_string(value) : "";
+  };
+  add("partition", job.partition);
+  add("account", r.account);
+  add("qos", r.qos);
+  add("nodes", r.max_nodes > r.min_nodes && r.max_nodes < kNoVal32 && r.bitflags & model::job_bit::ntasks_set
+                   ? fmt::format("{}-{}", r.min_nodes, r.max_nodes)
+                   : count(r.min_nodes, kNoVal32));
+  add("ntasks", count(r.num_tasks, kNoVal32));
+  add("ntasks-per-node", count(r.ntasks_per_node, kNoVal16));
+  add("cpus-per-task", count(r.cpus_per_task, kNoVal16));
+  if (r.pn_min_memory < kNoVal64)
+    add(r.pn_min_memory & model::kMemoryPerCpu ? "mem-per-cpu" : "mem",
+        fmt::format("{}M", r.pn_min_memory & ~model::kMemoryPerCpu));
+  add("gres", gres_items(r.tres_per_node.str(), "gres:"));
+  for (const auto& [name, list] : {std::pair{"gpus", &r.tres_per_job},
+                                   {"gpus-per-task", &r.tres_per_task},
+                                   {"gpus-per-socket", &r.tres_per_socket},
+                                   {"cpus-per-gpu", &r.cpus_per_tres},
+                                   {"mem-per-gpu", &r.mem_per_tres}})
+    add(name, gres_items(list->str(), "gres:gpu:"));
+  const auto minutes = time_limit_of(state, job);
+  add("time", minutes && *minutes < kNoVal32 / 60 ? conf::time_text(*minutes * 60) : "UNLIMITED");
+  if (r.shared == job_shared::none) text += " --exclusive";
+  for (const auto& [name, value] : {std::pair{"constraint", &r.features},
+                                    {"nodelist", &r.req_nodes},
+                                    {"exclude", &r.exc_nodes},
+                                    {"licenses", &r.licenses},
+                                    {"reservation", &r.reservation},
+                                    {"dependency", &r.dependency}})
+    add(name, *value);
+  return text;
+}
+
+}  // namespace
+
+std::string output_path(const model::Job& job, const std::string& pattern) {
+  const model::JobRequest& request = *job.request;
+  if (!request.batch) return "";
+  const std::string& directory = request.work_dir;
+  if (job.array && job.array->task == kNoVal32) {
+    const std::string name = pattern.empty() ? "slurm-%A_%a.out" : pattern;
+    return name.starts_with('/') ? name : directory + "/" + name;
+  }
+  const std::string host = job.batch_host.empty() ? "%N" : job.batch_host;
+  return exec::batch_output_path(pattern, {.job_id = job.id.v,
+                                           .array_job_id = job.array ? job.array->array_job.v : 0,
+                                           .array_task_id = job.array ? job.array->task : kNoVal32,
+                                           .host = host,
+                                           .user = request.user_name.str(),
+                                           .job_name = request.name.str(),
+                                           .work_dir = directory,
+                                           .restart_count = job.restart_count,
+                                           .sluid = job.sluid});
+}
+
+void add_request(Report& report, const State& state, const model::Job& job) {
+  constexpr std::size_t kShownBytesMax = 1000;
+  const model::JobRequest& request = *job.request;
+  const std::string output = output_path(job, request.std_out);
+  const std::string errors = request.std_err.empty() ? output : output_path(job, request.std_err);
+  Json json = Json::object();
+  report.text += "\nRequest\n";
+  for (const auto& [key, title, value] : {std::tuple{"options", "Options", options_text(state, job)},
+                                          {"submit_line", "Submitted as", request.submit_line.str()},
+                                          {"command", "Command", request.command.str()},
+                                          {"work_dir", "Directory", request.work_dir.str()},
+                                          {"stdout", "Output", output},
+                                          {"stderr", "Errors", errors == output ? "" : errors}}) {
+    json.set(key, value);
+    if (value.empty()) continue;
+    report.text += printable(fmt::format("  {:<13} {}{}", title, value.substr(0, kShownBytesMax),
+                                         value.size() > kShownBytesMax ? "..." : "")) +
+                   "\n";
+  }
+  report.json.set("request", json.set("batch", request.batch));
+}
+
+}  // namespace flurm::api

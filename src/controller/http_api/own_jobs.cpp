@@ -1,0 +1,123 @@
+// http_api/own_jobs.cpp — see own_jobs.hpp.
+#include "http_api/own_jobs.hpp"
+
+#include "acct/limit_reason.hpp"
+#include "http_api/causes.hpp"
+#include "http_api/expected_start.hpp"
+#include "http_api/usage_review.hpp"
+#include "translate/scheduler_view.hpp"
+
+namespace flurm::api {
+namespace {
+
+constexpr std::size_t kListedMax = 10, kAssessedMax = 5;
+
+/// Pending jobs with the same reason in squeue, and the same partitions.
+struct PendingGroup {
+  std::uint64_t count = 0;
+  const model::Job* first = nullptr;
+};
+
+struct UserJobs {
+  std::vector<const model::Job*> running, failed;
+  std::map<std::pair<model::JobReason, std::string_view>, PendingGroup> pending;
+  std::uint64_t pending_count = 0, other_ended = 0;
+
+  void add(const model::Job& job) {
+    if (job.state.has(model::job_flag::revoked)) return;
+    if (job.state.pending()) {
+      PendingGroup& group = pending[{job.reason, job.partition}];
+      group.count += job.pending_count();
+      pending_count += job.pending_count();
+      if (!group.first || job.priority > group.first->priority) group.first = &job;
+    } else if (!job.state.ended()) {
+      running.push_back(&job);
+    } else if (has_failed(job)) {
+      failed.push_back(&job);
+    } else {
+      other_ended += job.pending_count();
+    }
+  }
+};
+
+std::string job_line(const model::Job& job, const std::string& text) {
+  return printable(fmt::format("  {:<10} {:<16.16} {}", job_label(job), job.request->name.str(), text)) + "\n";
+}
+
+Json listed(Report& out, const State& state, std::string_view title, const std::vector<const model::Job*>& jobs,
+            const std::function<std::string(const model::Job&)>& describe) {
+  Json list = Json::list();
+  if (!jobs.empty()) out.text += fmt::format("\n{}\n", title);
+  for (const model::Job* job : std::span(jobs).first(std::min(jobs.size(), kListedMax))) {
+    list.add(Json::object().set("job", job_json(state, *job)).set("text", describe(*job)));
+    out.text += job_line(*job, describe(*job));
+  }
+  if (jobs.size() > kListedMax) out.text += fmt::format("  and {} more\n", jobs.size() - kListedMax);
+  return list;
+}
+
+Json pending_groups(Report& out, sched::Planner& planner, const sched::Limits& limits, const Asked& asked,
+                    const UserJobs& jobs, TimeS now) {
+  const State& state = *asked.state;
+  std::vector<PendingGroup> groups;
+  for (const auto& [key, group] : jobs.pending) groups.push_back(group);
+  std::ranges::stable_sort(groups, std::greater(), &PendingGroup::count);
+  const sched::View view = ctld::scheduler_view(state);
+  Json list = Json::list();
+  if (!groups.empty()) out.text += "\nPending\n";
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    const model::Job& job = *groups[i].first;
+    const std::string reason = acct::reason_name(job.reason);
+    Json entry = Json::object().set("reason", reason).set("count", groups[i].count).set("first", job_json(state, job));
+    out.text += job_line(
+        job, groups[i].count == job.pending_count()
+                 ? reason
+                 : fmt::format("{}, like {}", reason, count_text(groups[i].count - job.pending_count(), "other")));
+    if (i < kAssessedMax && view.pending.find(job.id.v)) {
+      const sched::Explanation found = sched::assess(planner, view, limits, job.id, now, local_recurrence(now));
+      const ExpectedStart start = expected_start(state, asked.viewer, job, found, now);
+      const std::string cause = found.obstacles.empty() ? "" : found.obstacles[deciding_obstacle(found.obstacles)].text;
+      entry.set("cause", cause).set("start", start.json);
+      out.text += printable(fmt::format("      {}{}Start: {}.", cause, cause.empty() ? "" : " ", start.brief)) + "\n";
+    }
+    list.add(entry);
+  }
+  return list;
+}
+
+}  // namespace
+
+Report own_jobs(sched::Planner& planner, const sched::Limits& limits, const Asked& asked, TimeS now) {
+  const State& state = *asked.state;
+  const std::string other = asked.parameter("user"), user = other.empty() ? asked.viewer.name : other;
+  UserJobs jobs;
+  state.jobs.for_each([&](std::uint64_t, const auto& job) {
+    const model::JobRequest& request = *job->request;
+    if ((other.empty() ? request.user_id == asked.viewer.uid : request.user_name.str() == other) &&
+        asked.viewer.jobs.shows(*job))
+      jobs.add(*job);
+    return true;
+  });
+  std::ranges::reverse(jobs.failed);
+  const std::string summary = fmt::format(
+      "User {} has {} running and {} pending. Of the jobs that ended recently, {} failed and {} did not.", user,
+      count_text(jobs.running.size(), "job"), jobs.pending_count, jobs.failed.size(), jobs.other_ended);
+  Report out{Json::object().set("summary", summary), printable(summary) + "\n"};
+  out.json.set("running", listed(out, state, "Running", jobs.running, [&](const model::Job& job) {
+                 const std::string left =
+                     time_limit_of(state, job) ? ", " + span_text(job.end_time - now) + " left" : "";
+                 return fmt::format("{} on {}{}", span_text(job.run_time(now)),
+                                    job.allocation ? job.allocation->nodes : "", left);
+               }));
+  out.json.set("pending", pending_groups(out, planner, limits, asked, jobs, now));
+  out.json.set("failed", listed(out, state, "Failed", jobs.failed,
+                                [](const model::Job& job) { return failure_of(job).value_or(Failure{}).text; }));
+  out.json.set("counts", Json::object()
+                             .set("running", jobs.running.size())
+                             .set("pending", jobs.pending_count)
+                             .set("failed", jobs.failed.size())
+                             .set("other_ended", jobs.other_ended));
+  return out;
+}
+
+}  // namespace flurm::api

@@ -1,0 +1,38 @@
+// The jobs that are ticked in the queue, and the button that cancels them.
+import {ask, cluster, isOnNodes, isRemote, isWaiting} from './cluster.js';
+import {counted, el} from './dom.js';
+
+const mayCancel = job => (cluster.about.operator || job.user === cluster.about.user) && (isWaiting(job) || isOnNodes(job) || isRemote(job));
+
+// `listed` gives the jobs that the filters leave. Others are never cancelled, even if they were ticked before.
+export function selection(listed, changed) {
+  const ids = new Set(), chosen = () => ids.size ? listed().filter(job => ids.has(job.id) && mayCancel(job)) : [];
+  const failure = el('span', {class: 'bad', role: 'alert'});
+  const all = el('input', {type: 'checkbox', 'aria-label': 'Select all', onchange() {
+    ids.clear();
+    if (all.checked) listed().forEach(job => ids.add(job.id));
+    changed();
+  }});
+  const button = el('button', {hidden: '', async onclick() {
+    const jobs = chosen();
+    if (!confirm(`Cancel ${counted(jobs.length, 'job')}?`)) return;
+    button.disabled = true;
+    failure.textContent = '';
+    for (const {id, label} of jobs)
+      await ask(`api/jobs/${encodeURIComponent(label)}/cancel`, 'POST').then(() => ids.delete(id), error => failure.textContent = `Job ${label}: ${error.message}`);
+    [button.disabled, all.checked] = [false, false];
+    changed();
+  }});
+
+  return {all, tools: [button, failure],
+    box: job => mayCancel(job) && el('input', {type: 'checkbox', value: job.id, 'aria-label': `Select job ${job.label}`}),
+    toggle({target}) {
+      ids[target.checked ? 'add' : 'delete'](Number(target.value));
+      changed();
+    },
+    show(rows) {
+      for (const box of rows.querySelectorAll('input')) box.checked = ids.has(Number(box.value));
+      const {length} = chosen();
+      Object.assign(button, {hidden: length === 0, textContent: `Cancel ${counted(length, 'job')}`});
+    }};
+}
