@@ -153,7 +153,7 @@ class AvailabilityReport {
     };
     remark(answers.empty(), "No partition is open to you.");
     remark(!sees_nodes, "Only operators can see what is free (PrivateData=nodes).");
-    remark(state_.drain.on, "No job can be submitted at present: " + state_.drain.text() + ".");
+    remark(state_.drain.on, "At present, " + state_.drain.text() + ".");
     remark(!options_.ignored.empty(), fmt::format("Not considered: {}.", fmt::join(options_.ignored, ", ")));
     return {Json::object().set("partitions", list).set("remarks", remarks), text.substr(text.empty() ? 0 : 1)};
   }

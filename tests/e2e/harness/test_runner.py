@@ -51,6 +51,34 @@ class Runner(unittest.TestCase):
             done = subprocess.run([TOOLS + "run-tests", build], capture_output=True, text=True)
             self.assertEqual((done.returncode == 0, done.stdout.splitlines()[-1]), (passes, summary))
 
+    def test_a_resumed_run_repeats_only_what_has_not_passed_for_the_commit(self):
+        top = self.enterContext(tempfile.TemporaryDirectory())
+        with open(top + "/CTestTestfile.cmake", "w") as file:
+            file.write('add_test(good sh -c "echo >>runs")\nadd_test(flaky sh -c "! mkdir tried")\n'
+                       'add_test(long sh -c "test -e quick || sleep 600")\n')
+
+        def run(*words):
+            return subprocess.run(words, cwd=top, capture_output=True, text=True,
+                                  env=os.environ | {"XDG_CACHE_HOME": top})
+
+        def commit():
+            run("git", "-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "--allow-empty", "-m", "x")
+
+        def expect(counts, *options):
+            done = run(TOOLS + "test_record.py", top, *options)
+            self.assertIn("quick: {} passed, {} failed, 0 skipped, {} not run".format(*counts), done.stdout)
+            self.assertEqual(done.returncode, int(counts[0] != 3))
+
+        run("git", "init")
+        commit()
+        expect((1, 1, 1), "--minutes=0.1")
+        run("touch", "quick")
+        expect((3, 0, 0))
+        self.assertEqual(run("cat", "runs").stdout, "\n")
+        commit()
+        expect((0, 0, 3), "--status")
+        expect((3, 0, 0), "--status", "--since=HEAD~")
+
 
 class Sandbox(unittest.TestCase):
     def run_script(self, script):

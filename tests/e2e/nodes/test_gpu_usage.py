@@ -62,8 +62,8 @@ class Accounted(unittest.TestCase):
             jobs = {}
             for percent in (0, 30):
                 job, (pid,) = site.start_step("--gres=gpu:2")
-                self.gpus.use(0, pid, percent, 800)
-                wait_use(site, job + ".0", (percent, 800))
+                self.gpus.use(0, pid, percent, 800 << 20)
+                wait_use(site, job + ".0", (percent, 800 << 20))
                 os.kill(pid, 9)
                 site.end_jobs()
                 jobs[job] = f"GPUs    {percent / 100} of 2 and 800 MiB at peak"

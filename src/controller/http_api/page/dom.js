@@ -71,7 +71,7 @@ export function useTimeZone({time_zone, utc_offset = 0, now}) {
   Object.assign(zone, {name: `UTC${utc_offset ? `${utc_offset > 0 ? '+' : ''}${utc_offset / 3600}` : ''}`, offset: utc_offset, format: null});
   try {
     const {format} = new Intl.DateTimeFormat('sv-SE', {timeZone: time_zone ?? '', dateStyle: 'short', timeStyle: 'medium'});
-    if (format(1000 * now) === dateAndTime(now)) Object.assign(zone, {name: time_zone, format});
+    if (format(1000 * now) === dateAndTime(now)) Object.assign(zone, {name: time_zone.replace('Etc/UTC', 'UTC'), format});
   } catch {
     // The browser does not know that name, so the present offset stands for all times.
   }

@@ -21,7 +21,7 @@ const COLUMNS = [
   {title: 'State', value: job => isOnNodes(job) ? -Infinity : hasEnded(job) ? 1 : -(priorityOf(job) ?? 0), shown: jobState, class: 'state'},
   {title: 'CPUs', value: job => job.cpus, class: 'wide number'},
   {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number'},
-  {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide'},
+  {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide priority'},
   {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide'},
   {title: 'Time left', value: leftUntil, shown: job => fromNow('', leftUntil(job)), class: 'wide'},
   {title: 'Expected start', value: expectedAt, shown: job => fromNow('in ', expectedAt(job)), class: 'wide start'},

@@ -13,7 +13,7 @@ const gpuName = type => type ? `${type} GPUs` : 'GPUs';
 
 const freeTable = partitions => section('Free now', table(['Partition', 'Idle nodes', 'CPUs', 'Memory', 'GPUs', 'Max time'],
   partitions.map(({name, free, max_time_minutes}) => [name, `${count(free.idle_nodes)} of ${count(free.nodes)}`, count(free.cpus),
-    memory(free.memory_mib), free.gpus.map(each => `${count(each.count)} ${each.type}`).join(', '),
+    memory(free.memory_mib), free.gpus.map(each => count(each.count) + (each.type && `\u00a0${each.type}`)).join(', '),
     max_time_minutes ? span(60 * max_time_minutes) : 'none'])));
 
 const offerList = partitions => section('The largest jobs that would start now', partitions.map(({name, offers}) =>
