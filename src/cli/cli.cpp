@@ -156,7 +156,7 @@ void administration_commands(CLI::App& app, int& status) {
   static DrainOptions draining;
   auto* drain = app.add_subcommand("drain", "disable job submission for the whole cluster; queued jobs go on");
   drain->add_option("REASON", draining.argument, "the same as --reason");
-  drain->add_option("--reason", draining.reason, "message for users who try to submit a job")->excludes("REASON");
+  drain->add_option("--reason", draining.reason, "message for users who try to submit a job");
   drain->callback([&] { status = disable_submission(draining); });
   auto* resume = app.add_subcommand("resume", "enable job submission after 'flurm drain'");
   resume->add_option("NODES", draining.argument)->group("");

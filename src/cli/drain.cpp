@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
 
 #include "base/hostlist.hpp"
@@ -19,6 +20,20 @@ bool names_nodes(const std::string& local_dir, const std::string& text) {
          read_page(*site, "/api/nodes/" + names->front(), "", true);
 }
 
+bool names_partition(const std::string& local_dir, const std::string& text) {
+  const auto config = load_slurm_conf(local_dir);
+  return config && std::ranges::any_of(config->partitions, [&](const auto& each) { return each.name == text; });
+}
+
+/// The command that was probably meant; empty if the argument looks like a reason.
+std::string meant_command(const DrainOptions& options) {
+  const std::string name = options.argument.substr(options.argument.find('=') + 1);
+  if (names_nodes(options.local_dir, name))
+    return fmt::format("scontrol update NodeName={} State=DRAIN Reason=...", name);
+  return names_partition(options.local_dir, name) ? fmt::format("scontrol update PartitionName={} State=DRAIN", name)
+                                                  : "";
+}
+
 bool is_confirmed() {
   fmt::print(stderr, "Disable job submission for the whole cluster? [y/N] ");
   std::string reply;
@@ -28,15 +43,17 @@ bool is_confirmed() {
 }  // namespace
 
 int disable_submission(const DrainOptions& options) {
-  if (names_nodes(options.local_dir, options.argument)) {
+  if (const std::string meant = meant_command(options); !meant.empty()) {
     const bool asks = isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0;
-    fmt::print(stderr,
-               "flurm: {}'flurm drain' disables job submission, and takes '{}' for the reason. To drain a node, run:\n"
-               "  scontrol update NodeName={} State=DRAIN Reason=...\n",
-               asks ? "" : "warning: ", options.argument, options.argument);
+    fmt::print(
+        stderr,
+        "flurm: {}'flurm drain' disables job submission, and takes '{}' for the reason. To drain only that, run:\n"
+        "  {}\n",
+        asks ? "" : "warning: ", options.argument, meant);
     if (asks && !is_confirmed()) return 1;
   }
-  return order_and_print(options.local_dir, "/api/drain", {{"reason", options.reason + options.argument}});
+  return order_and_print(options.local_dir, "/api/drain",
+                         {{"reason", options.reason.empty() ? options.argument : options.reason}});
 }
 
 int enable_submission(const DrainOptions& options) {

@@ -9,19 +9,21 @@
 namespace flurm::cli {
 namespace {
 
-/// The #SBATCH lines before the first command; none unless the file is a script.
-std::optional<std::string> directives_of(const std::string& path) {
+/// The directives before the first command; none unless the file is a script.
+Result<std::optional<std::string>> directives_of(const std::string& path) {
   constexpr std::size_t kScriptBytesMax = std::size_t{64} << 20;
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error)) return std::nullopt;
   const std::string script = exec::read_file(path, kScriptBytesMax).value_or("");
   if (!script.starts_with("#!")) return std::nullopt;
+  if (script.find('\r') < script.find('\n')) return fail(Errc::einval, "{} does not have Unix line breaks", path);
   std::string lines = "\n";
   for (std::string_view rest = script; !rest.empty();) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     if (const std::size_t first = line.find_first_not_of(" \t\r"); first != line.npos && line[first] != '#') break;
-    if (line.starts_with("#SBATCH")) lines.append(line) += '\n';
+    if (line.starts_with("#SBATCH") || line.starts_with("#PBS") || line.starts_with("#BSUB"))
+      lines.append(line) += '\n';
   }
   return lines;
 }
@@ -46,7 +48,8 @@ std::string percent_encoded(std::string_view text) {
 Result<void> print_availability(const ObserveOptions& options, const std::vector<std::string>& arguments) {
   std::string text;
   for (const std::string& word : arguments) {
-    if (const auto directives = word.starts_with('-') ? std::nullopt : directives_of(word)) {
+    FLURM_TRY(const auto directives, word.starts_with('-') ? std::nullopt : directives_of(word));
+    if (directives) {
       text.insert(0, *directives);
       break;
     }

@@ -118,6 +118,8 @@ Result<void> check_outputs(const SimulateOptions& options, const std::string& sl
 }  // namespace
 
 Result<void> simulate(const SimulateOptions& options) {
+  if (options.suggests && options.trials != 0 && options.trials < 3)
+    return fail(Errc::einval, "--suggest needs at least 3 trials to tell a gain from chance");
   SimulationReport report;
   FLURM_TRY(report.experiment, prepare_experiment(options));
   FLURM_TRY_VOID(check_outputs(options, report.experiment.variants.front().description));

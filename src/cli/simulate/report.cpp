@@ -119,6 +119,14 @@ Section suggestion_section(const SimulationReport& report) {
                                    "without making the longest wait much longer.",
                                    present)
                      : fmt::format("Suggestion: set BackfillOrder={} in flurm.conf.", report.suggested_order)};
+  out.remarks.emplace_back("This change is the mean of all trials; the tables below show the first trial.");
+  const simulator::Fidelity& fidelity = report.statistics.fidelity;
+  const auto [less, more] = std::minmax(fidelity.recorded.mean_s, fidelity.simulated.mean_s);
+  if (fidelity.jobs != 0 && more > 2 * less + 60)
+    out.remarks.push_back(
+        fmt::format("Warning: the baseline's mean wait is {}, but the recorded one {}. Check the configuration and the "
+                    "assumptions before you act on this.",
+                    duration_text(fidelity.simulated.mean_s), duration_text(fidelity.recorded.mean_s)));
   return out;
 }
 
@@ -140,6 +148,9 @@ Section summary_section(const simulator::Statistics& statistics) {
   if (totals.size() > 1)
     out.remarks.push_back(fmt::format("Of the {} jobs that run in both scenarios, {} wait less and {} wait longer.",
                                       all.jobs, all.earlier, all.later));
+  if (totals.size() > 1 && all.earlier + all.later == 0 && all.not_run.front() == all.not_run.back())
+    out.remarks.emplace_back(
+        "The proposal changes no start. If it should, see whether the assumptions say that a setting is ignored.");
   if (all.not_run.front() + all.not_run.back() != 0)
     out.remarks.emplace_back(
         "Warning: jobs that do not run leave their resources to others, which shortens the waits.");

@@ -28,7 +28,10 @@ std::wstring fitted(std::string_view text, int width) {
     const bool is_accent = character >= kFirstAccent && character <= kLastAccent && !out.empty();
     if (std::iswprint(static_cast<std::wint_t>(character)) == 0 || (wcwidth(character) < 1 && !is_accent))
       character = L'?';
-    if (wcwidth(character) > width) break;
+    if (wcwidth(character) > width - (text.empty() ? 0 : 1)) {  // as in sacct, a plus marks a cut
+      if (width-- > 0) out += L'+';
+      break;
+    }
     width -= wcwidth(character);
     out += character;
   }

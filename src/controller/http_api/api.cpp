@@ -101,6 +101,7 @@ class Api::Routes {
     Asked asked{std::move(request), std::move(*viewer), std::move(subject), nullptr, controller_.config, facts_()};
     asked.process.viewers = places_[static_cast<std::size_t>(Kind::events)].taken();
     asked.process.http_refused = refused_;
+    asked.process.backfill_policy = controller_.backfill_policy;
     auto serving = serve(*route, asked);
     http::Response response = co_await serving;
     response.place = std::move(*place);

@@ -68,7 +68,7 @@ io::Task<Result<model::Job>> admitted_job(ctld::Controller& c, const Asked& aske
   if (!desc.name) desc.name = "sbatch";
   auto checking =
       ctld::check_submission(c, {asked.viewer.uid, asked.viewer.gid, asked.request.peer, wire::kNewestVersion},
-                             std::move(desc), ctld::Submission::will_run);
+                             std::move(desc), ctld::Submission::batch);
   const ctld::Checked checked = co_await checking;
   const auto refused = [&](const Error& error) {
     return fail(error.code, "{}", checked.words.empty() ? std::string(errc_text(error.code)) : checked.words);
@@ -154,6 +154,7 @@ class AvailabilityReport {
     remark(answers.empty(), "No partition is open to you.");
     remark(!sees_nodes, "Only operators can see what is free (PrivateData=nodes).");
     remark(state_.drain.on, "At present, " + state_.drain.text() + ".");
+    remark(options_.job.reservation.has_value(), "What is free, and the largest jobs, are without the reservation.");
     remark(!options_.ignored.empty(), fmt::format("Not considered: {}.", fmt::join(options_.ignored, ", ")));
     return {Json::object().set("partitions", list).set("remarks", remarks), text.substr(text.empty() ? 0 : 1)};
   }
@@ -226,7 +227,7 @@ class AvailabilityReport {
     const model::JobReason reason = kind.offer.obstacle;
     return reason == resources  ? "busy, reserved, out of service, or planned for pending jobs"
            : reason == priority ? "other jobs are ahead"
-                                : acct::reason_name(reason);
+                                : "it would be pending with reason " + acct::reason_name(reason);
   }
 
   Json offers(const PartitionAnswer& answer) {
@@ -238,8 +239,11 @@ class AvailabilityReport {
       if (!kind.job || !kind.offer.largest) {
         const std::string type = kind.gpu_type.value_or("");
         list.add(Json(about).set("count", 0).set("reason", why_none(kind)));
-        offers_ += line(partition, fmt::format("no {}{}{}: {}", type, type.empty() ? "" : " ",
-                                               kind.gpu_type ? "GPUs" : "CPUs", why_none(kind)));
+        offers_ += line(partition, fmt::format("none{}: {}",
+                                               !kind.gpu_type ? ""
+                                               : type.empty() ? " with GPUs"
+                                                              : " with " + type + " GPUs",
+                                               why_none(kind)));
         continue;
       }
       for (const bool on_one_node : {true, false}) {

@@ -217,10 +217,13 @@ class Explainer {
     const std::string until =
         time_limit_of(state_, other) ? "until " + moment_text(other.end_time, now_) : "without a time limit";
     if (in.reason == model::JobReason::licenses) return fmt::format("holds {} {}", other.licenses(), until);
-    std::int64_t gpus = 0;
-    for (const model::NodeShare& share : other.allocation->shares) gpus += gpus_of(share);
-    return fmt::format("is using {}{} on {} {}", count_text(other.allocation->total_cpus(), "CPU"),
-                       gpus != 0 ? " and " + count_text(gpus, "GPU") : "", other.allocation->nodes, until);
+    std::map<std::string, std::uint64_t> gres;
+    for (const model::NodeShare& share : other.allocation->shares)
+      for (const model::GresShare& each : share.gres) gres[each.name] += each.used_up();
+    std::string held = count_text(other.allocation->total_cpus(), "CPU");
+    for (const auto& [name, count] : gres)
+      if (count != 0) held += " and " + sched::gres_text(count, name, "");
+    return fmt::format("is using {} on {} {}", held, other.allocation->nodes, until);
   }
 
   void say_obstacle(const sched::Obstacle& each, bool with_jobs) {

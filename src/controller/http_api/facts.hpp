@@ -8,6 +8,7 @@
 #include "base/health.hpp"
 #include "base/histogram.hpp"
 #include "leader/statistics.hpp"
+#include "model/backfill.hpp"
 #include "rpc/stats.hpp"
 
 namespace flurm::api {
@@ -27,6 +28,7 @@ struct ProcessFacts {
   std::size_t connections = 0, viewers = 0;
   std::uint64_t http_refused = 0;
   bool lacks_accounting = false;  ///< it leads, and has no connection to the accounting daemon that slurm.conf names
+  model::BackfillPolicy backfill_policy{};
   struct Migration {
     std::string_view mode = "standalone";
     std::uint64_t differences = 0, forwarded = 0;

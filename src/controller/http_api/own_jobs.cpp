@@ -10,7 +10,7 @@
 namespace flurm::api {
 namespace {
 
-constexpr std::size_t kListedMax = 10, kAssessedMax = 5;
+constexpr std::size_t kListedMax = 10, kAssessedMax = 10;
 
 /// Pending jobs with the same reason in squeue, and the same partitions.
 struct PendingGroup {
@@ -72,7 +72,7 @@ Json pending_groups(Report& out, sched::Planner& planner, const sched::Limits& l
     out.text += job_line(
         job, groups[i].count == job.pending_count()
                  ? reason
-                 : fmt::format("{}, like {}", reason, count_text(groups[i].count - job.pending_count(), "other")));
+                 : fmt::format("{} (and {})", reason, count_text(groups[i].count - job.pending_count(), "other job")));
     if (i < kAssessedMax && view.pending.find(job.id.v)) {
       const sched::Explanation found = sched::assess(planner, view, limits, job.id, now, local_recurrence(now));
       const ExpectedStart start = expected_start(state, asked.viewer, job, found, now);
@@ -100,8 +100,8 @@ Report own_jobs(sched::Planner& planner, const sched::Limits& limits, const Aske
   });
   std::ranges::reverse(jobs.failed);
   const std::string summary = fmt::format(
-      "User {} has {} running and {} pending. Of the jobs that ended recently, {} failed and {} did not.", user,
-      count_text(jobs.running.size(), "job"), jobs.pending_count, jobs.failed.size(), jobs.other_ended);
+      "User {} has {} running and {} pending{}.", user, count_text(jobs.running.size(), "job"), jobs.pending_count,
+      jobs.failed.empty() ? "" : fmt::format("; {} failed recently", jobs.failed.size()));
   Report out{Json::object().set("summary", summary), printable(summary) + "\n"};
   out.json.set("running", listed(out, state, "Running", jobs.running, [&](const model::Job& job) {
                  const std::string left =

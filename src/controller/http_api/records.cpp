@@ -10,6 +10,7 @@
 #include "base/utf8.hpp"
 #include "base/words.hpp"
 #include "fmt/chrono.h"
+#include "model/divided_devices.hpp"
 #include "model/tres.hpp"
 #include "translate/reservation.hpp"
 
@@ -203,12 +204,16 @@ Load capacity_of(const State& state, const model::Node& node) {
 Load load_of(const State& state, const model::Node& node) {
   Load load{std::min<std::uint32_t>(node.cpus_used, node.config.cpus), static_cast<std::int64_t>(node.memory_used), 0};
   if (node.config.gres.empty()) return load;
+  std::set<std::uint32_t> divided;
   for (const auto* ids : {&node.jobs, &node.completing_jobs})
     for (const JobId id : *ids) {
       const Job* job = state.job(id);
-      if (const auto* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr)
+      if (const auto* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr) {
         load.gpus += gpus_of(*share);
+        divided.merge(model::divided_devices(share->gres));
+      }
     }
+  load.gpus += std::ssize(divided);
   return load;
 }
 

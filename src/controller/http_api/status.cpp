@@ -174,10 +174,13 @@ Report scheduler_status(const Observed& now) {
   const ctld::Statistics& counted = now.process.statistics;
   const double last = mean_ms(counted.pass_last_us, 1), mean = mean_ms(counted.pass_sum_us, counted.passes),
                most = mean_ms(counted.pass_max_us, 1);
+  const model::BackfillPolicy& policy = now.process.backfill_policy;
+  const char* order = policy.uses_predictions ? "predicted" : policy.shortest_first ? "shortest" : "priority";
   Report out;
   out.text =
       line("scheduler",
            fmt::format("on {}, {} backfill", now.process.name, now.state.settings.backfill ? "with" : "without")) +
+      line("policy", fmt::format("BackfillOrder={}{}", order, policy.packs_shards ? ", ShardPlacement=pack" : "")) +
       line("passes",
            fmt::format("{}; last {:.2f} ms, mean {:.2f} ms, longest {:.2f} ms", counted.passes, last, mean, most)) +
       line("started", fmt::format("{} jobs, {} of them by backfill", counted.jobs_started, counted.backfilled)) +
@@ -190,6 +193,8 @@ Report scheduler_status(const Observed& now) {
   }
   out.json.set("controller", now.process.name)
       .set("backfill", now.state.settings.backfill)
+      .set("backfill_order", order)
+      .set("packs_shards", policy.packs_shards)
       .set("passes", counted.passes)
       .set("last_ms", last)
       .set("mean_ms", mean)

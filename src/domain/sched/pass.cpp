@@ -8,6 +8,7 @@
 #include "acct/preemption.hpp"
 #include "base/crash_context.hpp"
 #include "model/powered_nodes.hpp"
+#include "sched/select/limits.hpp"
 #include "sched/select/topology.hpp"
 #include "sched/timeline/reserve.hpp"
 
@@ -253,9 +254,13 @@ const Shape& Pass::bootable(const QueueEntry& entry) {
   return waited && inventory_.settings().features.lets_boot(*job.request) ? shape : *shape.unbooted;
 }
 
+std::uint32_t Pass::time_limit_of(const QueueEntry& entry) const {
+  return time_limit_under_max(job_of(entry), partition_of(entry), inventory_.settings(), view_.books.get());
+}
+
 std::int64_t Pass::planned_s(const QueueEntry& entry) {
   const model::Job& job = job_of(entry);
-  const std::int64_t hard_s = duration_s(job.time_limit, &partition_of(entry));
+  const std::int64_t hard_s = duration_s(time_limit_of(entry), &partition_of(entry));
   // The job that is asked about has to fit as it would in a real pass.
   if (limits_.by_predictions && entry.id != limits_.focus) return predicted_s(job, hard_s);
   if (is_predicted(entry)) return corrected_s(job, hard_s);
@@ -453,6 +458,7 @@ void Pass::take_place(const QueueEntry& entry, Holding holding) {
 
 void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, std::uint32_t minutes) {
   answers_[entry.job].begun = true;
+  if (const std::uint32_t most = time_limit_of(entry); most != job_of(entry).time_limit) minutes = std::min(minutes, most);
   Placement placement{.job = entry.id,
                       .task = task,
                       .partition = partition_of(entry).name,

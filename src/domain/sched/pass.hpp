@@ -150,6 +150,7 @@ class Pass {
   bool waited_for_switches(const QueueEntry& entry) const;
   /// Its shape; one without reboots where its user may not cause any, or --delay-boot is not over.
   const Shape& bootable(const QueueEntry& entry);
+  std::uint32_t time_limit_of(const QueueEntry& entry) const;
   /// For how many seconds it is planned: its time limit, or with time_min_as_soft_limit its --time-min.
   std::int64_t planned_s(const QueueEntry& entry);
   /// From its user's recent jobs; at most `limit_s`.

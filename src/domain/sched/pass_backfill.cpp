@@ -116,7 +116,7 @@ std::optional<std::pair<Backfill::Slot, std::uint32_t>> Pass::shorter(const Queu
                                                                       bool is_out_of_turn) {
   const model::Job& job = job_of(entry);
   std::uint32_t least = job.request->time_min;
-  auto most = static_cast<std::uint32_t>(duration_s(job.time_limit, &partition_of(entry)) / 60);
+  auto most = static_cast<std::uint32_t>(duration_s(time_limit_of(entry), &partition_of(entry)) / 60);
   if (job.request->deadline || least == 0 || least >= most || inventory_.settings().time_min_as_soft_limit)
     return std::nullopt;
   const Claim claim = claim_of(entry, shape_of(entry));

@@ -309,16 +309,15 @@ class Pass::Examination {
     std::vector<const model::GresRequest*> scarce;
     for (const model::GresRequest& wish : shape.demand.gres) {
       const std::uint64_t count = free.gres_count(wish.name, wish.type);
-      const std::string type = wish.type.empty() ? "" : wish.type + " ";
-      detail += ", " +
-                (wish.name == "gpu" ? count_text(count, type + "GPU") : fmt::format("{} {}{}", count, type, wish.name));
+      detail += ", " + gres_text(count, wish.name, wish.type);
       if (count < std::max({wish.per_job, wish.per_node * shape.demand.min_nodes, std::uint64_t{1}}))
         scarce.push_back(&wish);
     }
     if (shape.demand.counts_memory) detail += fmt::format(", and at most {} MiB on one node", free.node_memory_mib);
     const auto is_scarce = [&](const model::GresShare& held) {
       return std::ranges::any_of(scarce, [&](const model::GresRequest* wish) {
-        return held.name == wish->name && (wish->type.empty() || held.type == wish->type);
+        return (held.name == wish->name || (wish->name == "gpu" && model::is_shared_gres(held.name))) &&
+               (wish->type.empty() || held.type == wish->type);
       });
     };
     const auto is_on_nodes = [&](const model::Job& other) {

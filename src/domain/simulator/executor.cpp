@@ -27,6 +27,20 @@ state::RetryChecked checked_retry(const state::ClusterState& state, std::uint64_
   return {.effect = effect, .avoided_nodes = avoids ? failed->config.name : ""};
 }
 
+/// The fractions of GPUs that the job has as shards or MPS.
+double shared_gpus(const state::ClusterState& state, const model::Job& job) {
+  double gpus = 0;
+  if (!job.allocation) return gpus;
+  for (const model::NodeShare& share : job.allocation->shares)
+    for (const model::GresShare& held : share.gres) {
+      if (!model::is_shared_gres(held.name)) continue;
+      const model::Amounts all = model::configured_amounts(*state.node(share.node), state.settings.gres_types);
+      gpus += static_cast<double>(held.count * model::gres_count(all.gres, "gpu")) /
+              static_cast<double>(std::max<std::uint64_t>(model::gres_count(all.gres, held.name), 1));
+    }
+  return gpus;
+}
+
 }  // namespace
 
 Executor::Executor(state::ClusterState& state, std::span<const workload::Job> jobs, const Faults* faults)
@@ -98,7 +112,7 @@ void Executor::job_changed(const model::Job& job) {
   if (!job.state.running() && tracked.running_since) {
     const model::Amounts held = job.allocation ? model::held_amounts(job) : model::Amounts();
     outcome_.occupancy.push_back({tracked.index, std::exchange(tracked.running_since, {}), state_.now, held.cpus,
-                                  model::gres_count(held.gres, "gpu")});
+                                  static_cast<double>(model::gres_count(held.gres, "gpu")) + shared_gpus(state_, job)});
     if (job.state.suspended()) ++outcome.preemptions;
   }
   set_timer(job, tracked);

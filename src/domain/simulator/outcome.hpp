@@ -27,7 +27,8 @@ struct JobOutcome {
 struct Occupancy {
   std::size_t job = 0;  ///< its index
   TimeS begin, end;
-  std::uint64_t cpus = 0, gpus = 0;
+  std::uint64_t cpus = 0;
+  double gpus = 0;  ///< shards and MPS count as their fraction of a GPU
 };
 
 /// Of the runs that have ended by themselves or by an injected failure.

@@ -60,7 +60,7 @@ std::string gpu_class(const workload::Request& request) {
                    : fmt::format("{}-{} GPUs", most / 2 + 1, most);
 }
 
-double share(std::uint64_t part, std::uint64_t whole) {
+double share(auto part, std::uint64_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
 }
 
@@ -184,23 +184,22 @@ class Summarizer {
   }
 
   double gpus_idle_while_wanted(const Outcome& outcome) const {
-    std::map<TimeS, std::pair<std::int64_t, std::int64_t>> changes;  // of the GPUs that are allocated, and wanted
+    std::map<TimeS, std::pair<double, double>> changes;  // of the GPUs that are allocated, and wanted
     for (const Occupancy& each : outcome.occupancy) {
-      changes[each.begin].first += static_cast<std::int64_t>(each.gpus);
-      changes[each.end].first -= static_cast<std::int64_t>(each.gpus);
+      changes[each.begin].first += each.gpus;
+      changes[each.end].first -= each.gpus;
     }
     for (std::size_t i = 0; i < jobs_.size(); ++i) {
       const JobOutcome& job = outcome.jobs[i];
-      const auto gpus = static_cast<std::int64_t>(job.has_run() ? requested_gpus(jobs_[i].request) : 0);
+      const auto gpus = static_cast<double>(job.has_run() ? requested_gpus(jobs_[i].request) : 0);
       changes[job.start - job.wait_s].second += gpus;
       changes[job.start].second -= gpus;
     }
     double idle = 0;
-    std::int64_t free = static_cast<std::int64_t>(outcome.gpus), wanted = 0;
+    double free = static_cast<double>(outcome.gpus), wanted = 0;
     TimeS since;
     for (const auto& [time, change] : changes) {
-      spread({&idle, 1}, std::exchange(since, time), time,
-             static_cast<double>(std::clamp<std::int64_t>(free, 0, wanted)));
+      spread({&idle, 1}, std::exchange(since, time), time, std::max(std::min(free, wanted), 0.0));
       free -= change.first;
       wanted += change.second;
     }

@@ -14,6 +14,8 @@ namespace {
 
 using wire::JobDesc;
 
+constexpr std::string_view kOneMemoryOption = "--mem, --mem-per-cpu and --mem-per-gpu are mutually exclusive";
+
 template <class Count>
 Result<Count> positive_count(std::string_view text) {
   constexpr Count kMost = std::numeric_limits<Count>::max() - 2;  // the last two are NO_VAL and INFINITE
@@ -60,6 +62,8 @@ Result<void> set_minutes(JobDesc& job, std::string_view value) {
 template <std::uint64_t per_cpu>
 Result<void> set_memory(JobDesc& job, std::string_view value) {
   FLURM_TRY(const std::uint64_t mib, size_in_mib(value));
+  if (job.mem_per_tres || (job.pn_min_memory != kNoVal64 && (job.pn_min_memory & model::kMemoryPerCpu) != per_cpu))
+    return fail(Errc::einval, "{}", kOneMemoryOption);
   job.pn_min_memory = mib | per_cpu;
   return {};
 }
@@ -84,6 +88,7 @@ Result<void> set_gres(JobDesc& job, std::string_view value) {
 
 Result<void> set_memory_per_gpu(JobDesc& job, std::string_view value) {
   FLURM_TRY(const std::uint64_t mib, size_in_mib(value));
+  if (job.pn_min_memory != kNoVal64) return fail(Errc::einval, "{}", kOneMemoryOption);
   job.mem_per_tres = fmt::format("gres:gpu:{}", mib);
   return {};
 }
@@ -118,6 +123,7 @@ struct SbatchOption {
 
 constexpr SbatchOption kSbatchOptions[] = {
     {"account", 'A', set_text<&JobDesc::account>},
+    {"array", 'a', set_text<&JobDesc::array_inx>},
     {"comment", 0, set_text<&JobDesc::comment>},
     {"constraint", 'C', set_text<&JobDesc::features>},
     {"cpus-per-gpu", 0, set_gpus<&JobDesc::cpus_per_tres>},
@@ -145,7 +151,6 @@ constexpr SbatchOption kSbatchOptions[] = {
     {"time-min", 0, set_minutes<&JobDesc::time_min>},
     {"tmp", 0, set_tmp_disk},
     {"wckey", 0, set_text<&JobDesc::wckey>},
-    {"array", 'a'},
     {"chdir", 'D'},
     {"error", 'e'},
     {"export"},
@@ -166,7 +171,8 @@ Result<void> read_sbatch_words(const std::vector<std::string>& words, SbatchOpti
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string_view word = words[i];
     if (word == ":" || word == "hetjob") return fail(Errc::einval, "heterogeneous jobs are not supported here");
-    if (word.size() < 2 || word[0] != '-') return fail(Errc::einval, "'{}' is neither an option nor a script", word);
+    if (word.size() < 2 || word[0] != '-')
+      return fail(Errc::einval, "'{}' is neither an option nor a readable file that begins with #!", word);
     const bool is_long = word[1] == '-';
     const std::string_view name = word.substr(0, is_long ? word.find('=') : 2);
     const SbatchOption* option = is_long ? std::ranges::find(kSbatchOptions, name.substr(2), &SbatchOption::name)
@@ -205,6 +211,8 @@ Result<SbatchOptions> parse_sbatch_options(std::string_view text) {
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
+    for (const std::string_view other : {"#PBS", "#BSUB"})
+      if (line.starts_with(other) && std::ranges::count(out.ignored, other) == 0) out.ignored.emplace_back(other);
     FLURM_TRY(const auto words, conf::directive_words(line.substr(line.starts_with(kPrefix) ? kPrefix.size() : 0)));
     FLURM_TRY_VOID(read_sbatch_words(words, out));
   }

@@ -55,7 +55,8 @@ class Drain(unittest.TestCase):
 
     def test_a_script_is_warned(self):
         c = self.c
-        for words, is_warned in ((["n1"], True), (["--reason=n1"], False), (["upgrade"], False)):
+        for words, is_warned in ((["n1"], True), (["NodeName=n1"], True), (["debug"], True), (["--reason=n1"], False),
+                                 (["upgrade"], False)):
             done = c.tool("drain", *words)
             self.assertEqual((done.returncode, "warning" in done.stderr, self.is_disabled()), (0, is_warned, True))
             self.assertIn("State=RESUME", c.tool("resume", "n1").stderr)

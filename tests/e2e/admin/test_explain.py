@@ -78,6 +78,12 @@ class Remedies(unittest.TestCase):
         self.assertEqual((told["start"]["never"], told["start"]["time"]), (True, None))
         self.assertIn("--time=23:00:00", [each["text"] for each in told["changes"] if not each["starts_now"]])
 
+    def test_time_min_within_the_partitions_limit_is_enough(self):
+        c = self.c
+        job = c.submit("-pshort", "-t60", "--time-min=5", *SLEEP)
+        self.assertEqual(c.wait_state(job, "RUNNING")["TimeLimit"], "00:30:00")
+        self.assertTrue(explained(c, c.submit("-pshort", "-t60", "--time-min=31"))["start"]["never"])
+
     def test_a_begin_time(self):
         job = self.c.submit("--begin=2099-01-01T12:00", *SLEEP)
         self.assertRegex(text(self.c, job), r"Expected start\n  Not before 2099-01-01 12:00 \w+ ")

@@ -76,6 +76,14 @@ class Policies(Case):
         jobs = shards + [job(tres=gpus(2), Partition="s")]
         self.assertEqual(self.starts(jobs, "--set=ShardPlacement=pack", conf=SHARDS), [0, 0, 0, 0, 100] + [0] * 5)
 
+    def test_shards_count_as_fractions_of_gpus(self):
+        used = []
+        for tres in ("gres/shard=5", "gres/gpu=1"):
+            self.starts([job(tres="cpu=1,mem=1M,node=1," + tres, Partition="s")], conf=SHARDS)
+            used.append(self.result["baseline"]["gpu_utilization"])
+        self.assertGreater(used[0], 0)
+        self.assertAlmostEqual(2 * used[0], used[1])
+
     def test_a_policy_does_not_change_what_fits(self):
         self.assertEqual(self.starts([job(tres=NODE), job(tres=gpus(2)), job()], "--set=ShardPlacement=pack"),
                          [0, 0, 100] * 2)

@@ -82,18 +82,22 @@ class Where(unittest.TestCase):
     def test_a_script_with_options_that_override_it(self):
         c = self.c
         pathlib.Path(c.work, "job.sh").write_text(
-            "#!/bin/sh\n#SBATCH -n8 -t 2:00:00 # why\n#SBATCH -J 'a b' --hint nomultithread\ntrue\n#SBATCH -N99\n")
+            "#!/bin/sh\n#SBATCH -n8 -t 2:00:00 # why\n#SBATCH -J 'a b' --hint nomultithread\n#PBS -l x\n"
+            "true\n#SBATCH -N99\n")
         self.assertRegex(c.tool("where", "job.sh", "argument").stdout, r"(?s)debug +by .*\n  short +(never|rejected)")
         told = json.loads(c.tool("where", "--json", "-n1", "-pshort", "-t5", "job.sh").stdout)
         self.assertEqual(([each["request"]["text"] for each in told["partitions"]], told["remarks"]),
-                         (["now"], ["Not considered: --hint."]))
+                         (["now"], ["Not considered: --hint, #PBS."]))
         self.assertEqual(len(c.squeue("%i")), 1)
 
     def test_wrong_options(self):
         for options, error in (("-n x", "expected a number"), ("--mem=1X", "a size"), ("-t", "needs a value"),
-                               ("nosuch.sh", "neither an option nor a script"), ("-pno", "partition no does not exist"),
-                               ("-n1 : -n2", "heterogeneous"), ("-J" + "x" * 17000, "longer than")):
+                               ("nosuch.sh", "neither an option"), ("-pno", "partition no does not exist"),
+                               ("-n1 : -n2", "heterogeneous"), ("--mem=1 --mem-per-cpu=1", "mutually exclusive"),
+                               ("-J" + "x" * 17000, "longer than")):
             self.assertIn(error, self.c.tool("where", *options.split()).stderr)
+        for options, answer in (("-a5-1", "rejected"), ("-N5", "never")):
+            self.assertRegex(self.partitions(options)["debug"]["request"]["text"], "^" + answer)
 
     def test_drained_and_reserved_nodes_are_not_free(self):
         c = self.c
@@ -117,6 +121,19 @@ class Where(unittest.TestCase):
         self.assertEqual((list(self.partitions(user="daemon")), list(self.partitions(user="bin"))),
                          (["debug", "short"], ["debug", "short", "staff"]))
         self.assertNotIn("offers", self.c.ask("/api/where")["partitions"][0])
+
+
+@ours_only
+class Shards(unittest.TestCase):
+    def test_a_gpu_with_a_shard_in_use_is_not_free(self):
+        c = Observed(1, "GresTypes=gpu,shard\nNodeName=DEFAULT Gres=gpu:t4:1,gpu:v100:2,shard:12\n")
+        os.makedirs(c.dir + "/etc")
+        pathlib.Path(c.dir, "etc/gres.conf").write_text(GPUS + "Name=shard Count=12\n")
+        with c:
+            c.wait_state(c.submit("--gres=shard:1", "-t5", *SLEEP), "RUNNING")
+            self.assertEqual(sum(each["count"] for each in c.ask("/api/where")["partitions"][0]["free"]["gpus"]), 2)
+            self.assertEqual(c.ask("/api/nodes")[0]["gpus_used"], 1)
+            self.assertRegex(c.flurm("explain", c.submit("--gpus=3")), r"(?s)2 GPUs.*is using 1 CPU and 1 shard ")
 
 
 @ours_only

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/plural.hpp"
 #include "model/dependency.hpp"
 #include "sched/explain/idle_trial.hpp"
 #include "sched/explain/remedies.hpp"
@@ -42,7 +43,8 @@ void add_ineligibility(const model::Job& job, const std::string& who, TimeS now,
   }
   if (job.request->begin_time > now)
     out.push_back({.reason = JobReason::begin_time,
-                   .text = who + " has not reached its begin time.",
+                   .text = who + (job.restart_count == 0 ? " has not reached its begin time."
+                                                         : " was requeued, and has not reached its new begin time."),
                    .until = job.request->begin_time});
 }
 
@@ -189,6 +191,11 @@ class Inquiry {
 };
 
 }  // namespace
+
+std::string gres_text(std::uint64_t count, const std::string& name, const std::string& type) {
+  const std::string noun = (type.empty() ? "" : type + " ") + (name == "gpu" ? "GPU" : name);
+  return name == "gpu" || name == "shard" ? count_text(count, noun) : count_text(count, noun, noun);
+}
 
 Explanation assess(Planner& planner, const View& view, const Limits& limits, JobId job, TimeS now,
                    const Recurrence& recurrence) {

@@ -4,8 +4,25 @@
 #include <algorithm>
 #include <bit>
 
+#include "model/divided_devices.hpp"
+
 namespace flurm::sched {
 namespace {
+
+/// A GPU of which a job has shards is not free.
+std::uint64_t divided_gpus(const model::GresPool& pool, const std::string& type, const NodeUse& use) {
+  std::uint64_t count = 0;
+  for (const std::uint32_t device : model::divided_devices(use.gres))
+    count += pool.types.size() < 2 ||
+                     std::ranges::any_of(
+                         pool.groups,
+                         [&](const model::GresGroup& group) {
+                           return group.type == type && device >= group.first && device < group.first + group.devices;
+                         })
+                 ? 1
+                 : 0;
+  return count;
+}
 
 void add_free_gres(const model::GresPool& pool, const NodeUse& use, FreeResources& free) {
   const std::vector<model::GresType> untyped{{"", pool.count}};
@@ -14,6 +31,7 @@ void add_free_gres(const model::GresPool& pool, const NodeUse& use, FreeResource
     for (const model::GresShare& held : use.gres)
       if (held.name == pool.name && (pool.types.size() < 2 || held.type == type.name))
         left -= std::min(left, held.used_up());
+    if (pool.name == "gpu") left -= std::min(left, divided_gpus(pool, type.name, use));
     free.gres[{pool.name, type.name}] += left;
   }
 }

@@ -76,12 +76,24 @@ Result<void> within_limits(const model::JobRequest& r, const PartitionInfo& info
   return {};
 }
 
+std::uint32_t time_limit_under_max(const model::Job& job, const model::Partition& partition,
+                                   const model::Settings& settings, const acct::Books* books) {
+  if (!given(job.time_limit) || job.time_limit <= partition.max_time) return job.time_limit;
+  const std::uint32_t least = job.request->time_min;
+  const bool is_exempt = job.limits_overridden & model::limit_override::time ||
+                         (books && acct::qos_flags(*books, job.qos) & acct::qos_flag::part_time_limit);
+  return settings.backfill && least != 0 && least <= partition.max_time && !is_exempt ? partition.max_time
+                                                                                      : job.time_limit;
+}
+
 model::JobReason partition_reason(const model::Job& job, const PartitionInfo& info, const Cluster& cluster,
                                   const model::Settings& settings, const acct::Books* books) {
   using model::JobReason;
   const model::JobRequest& request = *job.request;
   if (info.config->flags & model::partition_flag::req_resv && request.reservation.empty()) return JobReason::part_config;
-  const std::uint32_t time_limit = job.limits_overridden & model::limit_override::time ? kNoVal32 : job.time_limit;
+  const std::uint32_t time_limit = job.limits_overridden & model::limit_override::time
+                                       ? kNoVal32
+                                       : time_limit_under_max(job, *info.config, settings, books);
   switch (broken_limit(request, time_limit, info, books ? acct::qos_flags(*books, job.qos) : 0)) {
     case Errc::success:
       break;

@@ -22,6 +22,11 @@ bool within_memory_limit(const model::JobRequest& request, const PartitionInfo& 
 Result<void> within_limits(const model::JobRequest& request, const PartitionInfo& info, const Cluster& cluster,
                            const model::Settings& settings, std::uint32_t qos_flags = 0);
 
+/// The job's time limit, or MaxTime if it exceeds that but its --time-min does not. Only backfill grants such a limit.
+/// Source: slurm 26.05 src/plugins/sched/backfill/backfill.c _set_backfill_timelimits().
+std::uint32_t time_limit_under_max(const model::Job& job, const model::Partition& partition,
+                                   const model::Settings& settings, const acct::Books* books);
+
 /// Why the job has to wait for the partition's configuration to change; none when it need not.
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c job_limits_check().
 model::JobReason partition_reason(const model::Job& job, const PartitionInfo& info, const Cluster& cluster,

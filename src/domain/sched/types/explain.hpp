@@ -64,6 +64,9 @@ struct Explanation {
   bool is_contested = false;
 };
 
+/// "2 v100 GPUs", "1 shard", "50 mps"
+std::string gres_text(std::uint64_t count, const std::string& name, const std::string& type);
+
 /// `job` is one of the view's pending ones. Costs up to some dozens of passes in a short queue, ten in a long one.
 Explanation explain(Planner& planner, const View& view, const Limits& limits, JobId job, TimeS now,
                     const Recurrence& recurrence = {});
