@@ -53,7 +53,7 @@ class Explainer {
         .set("priority", priorities_->of(job_).json());
     siblings();
     add_attempts(out_, state_, job_, now_);
-    add_request(out_, state_, job_);
+    add_request(out_, state_, viewer_, job_);
     return std::move(out_);
   }
 
@@ -94,7 +94,7 @@ class Explainer {
     if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit);
     if (details.usage) review_live_usage(out_, job_, *details.usage);
     add_attempts(out_, state_, job_, now_);
-    add_request(out_, state_, job_);
+    add_request(out_, state_, viewer_, job_);
     if (!array_) return std::move(out_);
     out_.json.set("array", array_->json());
     out_.text = array_->text();

@@ -43,9 +43,11 @@ io::Task<std::optional<ArraySummary>> JobQuestions::summarize_array(const Asked&
   const model::Job* queued = state.job(id);
   if (queued && (!queued->array || queued->array->array_job != id)) co_return std::nullopt;
   std::optional<ArraySummary> summary;
-  auto counting = accounting_worker().run([&] {
-    summary.emplace(state, asked.viewer, id);
-    if (summary->is_complete() || !state.settings.accounting) return;
+  auto counting = explaining_.run([&] { summary.emplace(state, asked.viewer, id); });
+  co_await counting;
+  if (summary->is_complete() || !state.settings.accounting)
+    co_return summary->empty() ? std::nullopt : std::move(summary);
+  auto completing = accounting_worker().run([&] {
     AccountingReader reader(accounting_, asked);
     UserNames names(controller_.users);
     // Without accounting, the summary says how many tasks it lacks.
@@ -53,7 +55,7 @@ io::Task<std::optional<ArraySummary>> JobQuestions::summarize_array(const Asked&
          reader.jobs(records_of(id.v, wire::JobCond::no_steps)).value_or(std::vector<wire::JobRec>()))
       if (reader.shows(record)) summary->add_past(job_of_record(state, names, record));
   });
-  co_await counting;
+  co_await completing;
   co_return summary->empty() ? std::nullopt : std::move(summary);
 }
 

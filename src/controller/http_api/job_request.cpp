@@ -80,7 +80,7 @@ std::string output_path(const model::Job& job, const std::string& pattern) {
                                            .sluid = job.sluid});
 }
 
-void add_request(Report& report, const State& state, const model::Job& job) {
+void add_request(Report& report, const State& state, const Viewer& viewer, const model::Job& job) {
   constexpr std::size_t kShownBytesMax = 1000;
   const model::JobRequest& request = *job.request;
   const std::string output = output_path(job, request.std_out);
@@ -93,8 +93,9 @@ void add_request(Report& report, const State& state, const model::Job& job) {
                                           {"work_dir", "Directory", request.work_dir.str()},
                                           {"stdout", "Output", output},
                                           {"stderr", "Errors", errors == output ? "" : errors}}) {
-    json.set(key, value);
-    if (value.empty()) continue;
+    const bool is_shown = viewer.is_known() || std::string_view(key) == "options";
+    json.set(key, is_shown ? value : "");
+    if (value.empty() || !is_shown) continue;
     report.text += printable(fmt::format("  {:<13} {}{}", title, value.substr(0, kShownBytesMax),
                                          value.size() > kShownBytesMax ? "..." : "")) +
                    "\n";

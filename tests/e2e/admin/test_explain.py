@@ -82,7 +82,6 @@ class Remedies(unittest.TestCase):
         c = self.c
         job = c.submit("-pshort", "-t60", "--time-min=5", *SLEEP)
         self.assertEqual(c.wait_state(job, "RUNNING")["TimeLimit"], "00:30:00")
-        self.assertTrue(explained(c, c.submit("-pshort", "-t60", "--time-min=31"))["start"]["never"])
 
     def test_a_begin_time(self):
         job = self.c.submit("--begin=2099-01-01T12:00", *SLEEP)

@@ -152,6 +152,8 @@ class Private(unittest.TestCase):
             c.ask("/api/where", c.token("nobody"), status=403)
             job = c.submit("-H", script="echo mine")
             c.ask(f"/api/jobs/{job}/script", c.token("nobody"), status=403)
+            self.assertEqual([c.ask(f"/api/jobs/{job}/explain", viewer)["request"]["work_dir"]
+                              for viewer in ({}, c.token("nobody"))], ["", c.work])
             self.assertIn("echo mine", c.ask(f"/api/jobs/{job}/script", c.token())["script"])
 
 

@@ -101,7 +101,7 @@ class Inquiry {
     constexpr std::size_t kJobsPerNode = 20;  // backfill looks at each node again and again
     if (out_.starts_now || fits_now_) return;
     const model::Job job = this->job();
-    const auto is_possible = [&](const model::Job& changed) { return static_cast<bool>(idle_->run(changed).start); };
+    const auto is_possible = [&](const model::Job& changed) { return idle_->run(changed).has_started; };
     const auto starts_now = [&](const model::Job& changed) { return this->starts_now(changed); };
     std::vector<Remedy> now, later;
     if (exceeds_cluster_)

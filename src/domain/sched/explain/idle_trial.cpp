@@ -12,6 +12,7 @@ namespace {
 using model::JobReason;
 
 constexpr std::int64_t kLongestPeriodS = std::int64_t{8} * 24 * 3600;  // of a recurring reservation, and a day
+constexpr std::size_t kNodesLookedAtMax = 1'000'000;
 
 /// It can end although neither the request nor the configuration changes.
 bool is_transient(const Obstacle& obstacle) {
@@ -36,8 +37,9 @@ IdleTrial::IdleTrial(const View& view, const Limits& limits, const model::Job& j
     : view_{.settings = view.settings, .nodes = view.nodes, .books = view.books},
       begin_(begin),
       horizon_(begin),
-      recurrence_(std::move(recurrence)),
-      reservations_(view.reservations) {
+      passes_left_(
+          std::clamp<std::size_t>(kNodesLookedAtMax / (view.nodes.size() + view.reservations.size() + 1), 250, 2000)),
+      recurrence_(std::move(recurrence)) {
   view_.settings.backfill = true;
   limits_.powered_nodes_max = limits.powered_nodes_max;
   for (const JobId id : job.het ? job.het->components : std::vector<JobId>())
@@ -56,18 +58,23 @@ IdleTrial::IdleTrial(const View& view, const Limits& limits, const model::Job& j
     opened->state_up = model::partition_state::up;
     view_.partitions.push_back(std::move(opened));
   }
+  view_.reservations = view.reservations;
+  advance_reservations(begin);
+  reservations_ = view_.reservations;
   for (const auto& each : reservations_) horizon_ = std::max(horizon_, each->period(begin).end);
   horizon_ = horizon_ + kLongestPeriodS;
 }
 
 void IdleTrial::advance_reservations(TimeS time) {
+  int moves_left = 20'000;
   for (auto& each : view_.reservations) {
     if (!recurrence_ || !each->recurring() || each->period(time).end > time) continue;
     auto next = std::make_shared<model::Reservation>(*each);
-    while (next->end <= time && recurrence_(*next)) {
+    while (next->end <= time && moves_left-- > 0 && recurrence_(*next)) {
     }
-    each = std::move(next);
+    each = next->end > time ? std::move(next) : nullptr;
   }
+  std::erase(view_.reservations, nullptr);
 }
 
 TimeS IdleTrial::next_chance(const std::vector<Obstacle>& obstacles, TimeS after) const {
@@ -84,16 +91,16 @@ TimeS IdleTrial::next_chance(const std::vector<Obstacle>& obstacles, TimeS after
 }
 
 IdleTrial::Verdict IdleTrial::run(const model::Job& job) {
-  constexpr int kStepsMax = 400;
   view_.pending.set(job.id.v, std::make_shared<const model::Job>(job));
   view_.reservations = reservations_;
   TimeS time = begin_;
-  for (int step = 0; step < kStepsMax; ++step) {
+  while (passes_left_ != 0) {
+    --passes_left_;
     if (misses_deadline(job, time))
       return {{}, {{.reason = JobReason::deadline, .text = "The job cannot finish before its deadline."}}};
     advance_reservations(time);
     Explanation found = planner_.examine(view_, limits_, job.id, time);
-    if (found.starts_now) break;
+    if (found.starts_now) return {.start = time, .has_started = true};
     const TimeS next = next_chance(found.obstacles, time);
     if (next && next <= horizon_) {
       time = next;

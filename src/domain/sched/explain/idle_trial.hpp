@@ -14,6 +14,7 @@ class IdleTrial {
   struct Verdict {
     TimeS start;                        ///< 0: never
     std::vector<Obstacle> obstacles{};  ///< why never
+    bool has_started = false;           ///< otherwise `start` is only as far as the search came
   };
   /// `job` is the one of the constructor, or a changed copy.
   Verdict run(const model::Job& job);
@@ -21,6 +22,7 @@ class IdleTrial {
   bool starts_on_other_nodes(const model::Job& job);
 
  private:
+  /// Drops those that are too far behind.
   void advance_reservations(TimeS time);
   /// When the first of the obstacles ends; 0 if waiting removes none.
   TimeS next_chance(const std::vector<Obstacle>& obstacles, TimeS after) const;
@@ -28,7 +30,8 @@ class IdleTrial {
   Planner planner_;
   View view_;
   Limits limits_;
-  TimeS begin_, horizon_;  // after the horizon, reservations only repeat themselves
+  TimeS begin_, horizon_;    // after the horizon, reservations only repeat themselves
+  std::size_t passes_left_;  // for all calls of run()
   Recurrence recurrence_;
   std::vector<std::shared_ptr<const model::Reservation>> reservations_;
 };

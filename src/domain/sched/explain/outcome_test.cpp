@@ -313,6 +313,19 @@ TEST_F(Causes, a_job_that_needs_a_drained_node_is_not_ahead_and_the_node_is_not_
       << other[1].detail;
 }
 
+TEST_F(Causes, a_distant_begin_time_costs_a_bounded_number_of_occurrences) {
+  reserve("maintenance", "n[1-3]", 600, kHourS).flags = model::resv_flag::daily;
+  JobSpec distant = job();
+  distant.request.begin_time = now + 10'000'000 * kDayS;
+  const JobId id = submit(distant);
+  int moves = 0;
+  Planner planner;
+  const Explanation told =
+      explain(planner, view, limits, id, now, [&](auto& each) { return ++moves != 0 && to_next_day(each); });
+  EXPECT_EQ(told.earliest_start, distant.request.begin_time);
+  EXPECT_LT(moves, 100'000);
+}
+
 TEST_F(Causes, a_job_that_cannot_meet_its_deadline_never_starts) {
   reserve("maintenance", "n[1-3]", 600, kHourS);
   JobSpec late = job();
