@@ -2,7 +2,7 @@
 # Bash completion for flurm(1). Commands and options are read from --help, so they always match the installed program.
 
 _flurm_commands() {
-  "$@" --help 2>/dev/null | sed -nE '/^subcommands:/I,$ s/^  ([a-z][a-z-]*(, [a-z-]+)*).*/\1/p' | tr -s ', ' '\n'
+  "$@" --help 2>/dev/null | sed -nE '/commands:$/I,/^$/ s/^  ([a-z][a-z-]*).*/\1/p'
 }
 
 _flurm_options() {

@@ -103,7 +103,7 @@ class GoodputTable {
  private:
   static std::string cell(std::uint64_t seconds, std::uint64_t all) {
     const double share = all == 0 ? 0 : 100 * static_cast<double>(seconds) / static_cast<double>(all);
-    return fmt::format("{:>13.{}f}{:>7.1f}%", hours_of(seconds), all < 100 * 3600 ? 3 : 1, share);
+    return fmt::format("{:>13.{}f}{:>7.1f}%", hours_of(seconds), all < std::uint64_t{100} * 3600 ? 3 : 1, share);
   }
 
   ResourceTime capacity_;

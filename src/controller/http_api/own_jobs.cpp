@@ -60,6 +60,7 @@ Json pending_groups(Report& out, sched::Planner& planner, const sched::Limits& l
                     const UserJobs& jobs, TimeS now) {
   const State& state = *asked.state;
   std::vector<PendingGroup> groups;
+  groups.reserve(jobs.pending.size());
   for (const auto& [key, group] : jobs.pending) groups.push_back(group);
   std::ranges::stable_sort(groups, std::greater(), &PendingGroup::count);
   const sched::View view = ctld::scheduler_view(state);

@@ -5,6 +5,7 @@
 
 #include "base/hostlist.hpp"
 #include "conf/values.hpp"
+#include "simulator/draw.hpp"
 
 namespace flurm::simulator {
 namespace {
@@ -65,14 +66,7 @@ Result<Faults> Faults::make(FaultOptions options, const state::ClusterState& sta
 
 /// The finalizer of SplitMix64 (Steele, Lea and Flood 2014), applied to each number in turn.
 double Faults::draw(std::uint64_t a, std::uint64_t b, std::uint64_t c) const {
-  std::uint64_t x = 0;
-  for (const std::uint64_t each : {options_.seed, a, b, c}) {
-    x += each + 0x9e3779b97f4a7c15;
-    x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9;
-    x = (x ^ x >> 27) * 0x94d049bb133111eb;
-    x ^= x >> 31;
-  }
-  return static_cast<double>(x >> 11) * 0x1p-53;
+  return drawn_from({options_.seed, a, b, c});
 }
 
 std::optional<Faults::Failure> Faults::failure_of(const model::Job& job, std::size_t index,

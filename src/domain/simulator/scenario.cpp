@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "acct/policy.hpp"
 #include "base/hostlist.hpp"
 #include "conf/node_gres.hpp"
 #include "model/priority.hpp"

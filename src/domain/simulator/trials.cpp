@@ -2,16 +2,17 @@
 #include "simulator/trials.hpp"
 
 #include <algorithm>
-#include <random>
+
+#include "simulator/draw.hpp"
 
 namespace flurm::simulator {
 
 std::vector<workload::Job> perturbed(std::span<const workload::Job> jobs, std::uint64_t trial) {
-  std::mt19937_64 random(trial);
+  std::uint64_t index = 0;
   std::vector<workload::Job> changed(jobs.begin(), jobs.end());
   for (workload::Job& job : changed) {
     const std::int64_t limit_s = std::int64_t{job.request.time_limit} * 60;
-    const auto per_10000 = static_cast<std::int64_t>(random() % 201) - 100;
+    const auto per_10000 = static_cast<std::int64_t>(201 * drawn_from({trial, index++})) - 100;
     if (job.run_s < limit_s) job.run_s = std::min(job.run_s + job.run_s * per_10000 / 10'000, limit_s);
   }
   return changed;

@@ -80,15 +80,28 @@ void erase_days_before(PersistentMap<T>& days, std::uint32_t first_kept) {
 }
 
 template <class T>
-void code_days(codec::Archive& ar, PersistentMap<T>& days) {
+void code_days(codec::Archive& ar, const char* name, PersistentMap<T>& days) {
   std::vector<T> list;
   days.for_each([&](std::uint64_t, const auto& each) {
     list.push_back(*each);
     return true;
   });
-  ar.item(list);
+  ar(name, list);
   if (!ar.fills()) return;
   for (const T& each : list) days.set(each.day, std::make_shared<const T>(each));
+}
+
+struct GoodputParts {
+  TimeS &since, &counted_until;
+  PersistentMap<GoodputDay>& days;
+  PersistentMap<DailyLosses>& losses;
+};
+
+void fields(codec::Archive& ar, GoodputParts& parts) {
+  ar("since", parts.since);
+  ar("counted_until", parts.counted_until);
+  code_days(ar, "days", parts.days);
+  code_days(ar, "losses", parts.losses);
 }
 
 void add_loss(std::vector<Loss>& losses, Loss loss) {
@@ -190,12 +203,8 @@ void Goodput::add_check(const model::Job& job) {
 void Goodput::add_running(const model::Job& job, TimeS now) { add_time(job, model::Outcome::none, now); }
 
 void Goodput::code(codec::Archive& ar) {
-  std::vector<TimeS> times{since_, counted_until_};
-  ar.item(times);
-  times.resize(2);
-  if (ar.fills()) std::tie(since_, counted_until_) = std::pair(times[0], times[1]);
-  code_days(ar, days_);
-  code_days(ar, losses_);
+  GoodputParts parts{since_, counted_until_, days_, losses_};
+  ar.item(parts);
 }
 
 }  // namespace flurm::state

@@ -59,7 +59,7 @@ TEST(NodeHealth, two_users_cannot_cause_a_quarantine) {
   EXPECT_FALSE(w.is_quarantined());
   w.blame(3);
   EXPECT_TRUE(recovery::has_failed_jobs(w.health(), w.now));
-  EXPECT_FALSE(recovery::has_failed_jobs(w.health(), w.now + 31 * 24 * 3600));
+  EXPECT_FALSE(recovery::has_failed_jobs(w.health(), w.now + std::int64_t{31} * 24 * 3600));
 }
 
 TEST(NodeHealth, successes_clear_a_suspect) {

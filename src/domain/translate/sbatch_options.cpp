@@ -114,7 +114,7 @@ Result<void> set_exclusive(JobDesc& job, std::string_view value) {
   return {};
 }
 
-struct SbatchOption {
+struct SbatchOption {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order of the table
   std::string_view name;
   char letter = 0;
   Result<void> (*set)(JobDesc&, std::string_view) = nullptr;  // null: it makes no difference

@@ -51,7 +51,10 @@ Row row_of_job(const json& job) {
   for (const auto& [group, part, separator] : {std::tuple{"array", "task_id", '_'}, {"het", "job_offset", '+'}})
     if (const std::string whole = unless_zero(text({group, "job_id"})); !whole.empty() && !text({group, part}).empty())
       id = whole + separator + text({group, part});
-  const json& reservation = member_at(job, {"reservation", "name"});  // Slurm 22.05 writes a meaningless number
+  // Slurm 22.05 writes a meaningless number for the name. The report then says that the reservation is unknown.
+  const json& name = member_at(job, {"reservation", "name"});
+  const std::string number = unless_zero(text({"reservation", "id"}));
+  const std::string reservation = name.is_string() ? name.get<std::string>() : number.empty() ? "" : "#" + number;
   const std::string limit = text({"time", "limit"});
   return {id,
           text({"cluster"}),
@@ -59,7 +62,7 @@ Row row_of_job(const json& job) {
           text({"account"}),
           text({"qos"}),
           text({"partition"}),
-          reservation.is_string() ? reservation.get<std::string>() : "",
+          reservation,
           text({"constraints"}),
           text({"state", "current"}),
           unless_zero(text({"time", "submission"})),

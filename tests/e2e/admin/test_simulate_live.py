@@ -74,7 +74,7 @@ class Live(unittest.TestCase):
                 self.assertEqual({job for (_, job), row in rows.items() if row["outcome"] == "completed"}, expected)
                 self.assertNotIn("malformed", str(summary["skipped"]))
                 if source[1] == "jobs3" and site.run("sacct", "-V").split()[1].startswith("22.05"):
-                    self.assertIn("no job uses", str(summary["assumptions"]))  # its JSON names no reservations
+                    self.assertRegex(str(summary["assumptions"]), "does not define .*first: #")  # its JSON has no names
                     continue
                 self.assertEqual(rows["baseline", array + "_1"]["nodes"], "n3")
                 self.assertNotRegex(str(summary["assumptions"]), "does not define|There is no|no job uses")

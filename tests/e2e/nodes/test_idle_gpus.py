@@ -46,6 +46,7 @@ class IdleGpus(unittest.TestCase):
         without = self.running()
         site.wait_text(f"{idle}.out", "If that continues, the job will be cancelled in 00:00:0", 30)
         site.wait_text("mails", f"Job_id={idle} ")
+        wait_for(lambda: '"effects_waiting":0' in site.run("flurm", "inspect", "--json"), 30, "the mail's confirmation")
         site.kill("slurmctld")
         site.start("slurmctld")
         self.assertEqual(site.wait_end(idle, 60)["JobState"], "CANCELLED")

@@ -64,9 +64,8 @@ RC_GTEST_PROP(KeptPlan, gives_what_planning_from_scratch_gives, ()) {
 
 TEST(KeptPlan, an_event_costs_only_the_slots_that_it_touches) {
   World w = equal_nodes(kBusyNodes);
-  std::vector<JobId> ids;
-  for (std::uint32_t i = 0; i < 2 * kBusyNodes; ++i)
-    ids.push_back(w.submit(job().in("all").tasks(4).nodes(1).minutes(600 + i)));
+  std::vector<JobId> ids(std::size_t{2} * kBusyNodes);
+  for (std::uint32_t i = 0; i < ids.size(); ++i) ids[i] = w.submit(job().in("all").tasks(4).nodes(1).minutes(600 + i));
   w.step();
   Planner planner;
   EXPECT_EQ(planner.plan(w.view, w.limits, w.now).backfill.kept, 0U);

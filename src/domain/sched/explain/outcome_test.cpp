@@ -114,7 +114,7 @@ class Situation {
       default:
         spec = JobSpec(spec).tasks(1 + below(12));
     }
-    if (one_in(6)) spec.request.pn_min_memory = 1000 * (1 + below(9));
+    if (one_in(6)) spec.request.pn_min_memory = std::uint64_t{1000} * (1 + below(9));
     if (one_in(8)) spec.request.licenses = "licb:3";
     if (one_in(5)) spec.partition = one_in(3) ? "brief,debug" : "brief";
     return submit_as(w, kUsers[below(3)], std::move(spec));

@@ -225,7 +225,7 @@ void act_on_node(ClusterState& state, const model::NodeAction& action, const Act
 /// Returns the node that has probably caused the failure.
 std::string weigh_run(ClusterState& state, const Job& job, Outcome outcome) {
   const bool names_node = outcome == Outcome::node || outcome == Outcome::launch;
-  const std::string named = names_node ? recovery::suspect_node(job, outcome) : "";
+  std::string named = names_node ? recovery::suspect_node(job, outcome) : "";
   if (!recovery::is_evidence(job, outcome)) return named;
   std::vector<recovery::NodeOfRun> nodes;
   nodes.reserve(job.allocation->shares.size());
