@@ -137,6 +137,19 @@ withPage('the keyboard finds one of many jobs', {}, async (page, see) => {
   await page.getByRole('heading', {name: `Job ${jobs[109]}: odd`}).waitFor();
 });
 
+withPage('the queue cuts off no ordinary cell at any width', {}, async (page, see) => {
+  const jobs = [submit('-Jassemble', '-N2', '--exclusive', '-t1439', '--wrap', 'sleep 600'), submit('-Jsweep', '-a1-4', '-t60', '--wrap=true')];
+  await see('in 23 h');
+  await page.getByRole('searchbox').fill('user:root');
+  for (const width of [801, 940, 1180, 1340, 1920]) {
+    await page.setViewportSize({width, height: 700});
+    const cut = await page.evaluate(() => [...document.querySelectorAll('.scroller :is(th, td:not(.long))')]
+      .filter(cell => cell.scrollWidth > cell.clientWidth).map(cell => cell.textContent));
+    assert.deepEqual(cut, [], `${width} px`);
+  }
+  run('scancel', ...jobs);
+});
+
 withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
   run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
   for (const [name, text] of [['Where', 'Free now'], ['Nodes', '<b>fan</b>'], ['Plan', 'drained: <b>fan</b>'], ['History', 'need an accounting daemon'],

@@ -13,17 +13,17 @@ const leftUntil = job => isOnNodes(job) && job.end_time || Infinity;
 const expectedAt = job => isWaiting(job) && job.start_time > now() ? job.start_time : Infinity;
 const fromNow = (prefix, time) => isFinite(time) ? prefix + span(time - now()) : '';
 const COLUMNS = [
-  {title: 'Job', value: job => job.id, shown: jobLink},
+  {title: 'Job', value: job => job.id, shown: jobLink, class: 'id'},
   {title: 'Name', value: job => job.name, class: 'long'},
-  {title: 'User', value: job => job.user, class: 'wide'},
-  {title: 'Account', value: job => job.account, class: 'wide'},
-  {title: 'Partition', value: job => job.partition, class: 'wide'},
+  {title: 'User', value: job => job.user, class: 'wide word'},
+  {title: 'Account', value: job => job.account, class: 'wide word from-1340'},
+  {title: 'Partition', value: job => job.partition, class: 'wide word from-1180'},
   {title: 'State', value: job => isOnNodes(job) ? -Infinity : hasEnded(job) ? 1 : -(priorityOf(job) ?? 0), shown: jobState, class: 'state'},
-  {title: 'CPUs', value: job => job.cpus, class: 'wide number'},
-  {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number'},
-  {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide priority'},
-  {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide'},
-  {title: 'Time left', value: leftUntil, shown: job => fromNow('', leftUntil(job)), class: 'wide'},
+  {title: 'CPUs', value: job => job.cpus, class: 'wide number from-940'},
+  {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number from-940'},
+  {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide word from-1180'},
+  {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide duration from-1180'},
+  {title: 'Time left', value: leftUntil, shown: job => fromNow('', leftUntil(job)), class: 'wide duration'},
   {title: 'Expected start', value: expectedAt, shown: job => fromNow('in ', expectedAt(job)), class: 'wide start'},
   {title: 'Nodes / reason', value: job => isWaiting(job) ? job.reason : job.nodes, shown: job => el('div', {}, isWaiting(job) ? job.reason : job.nodes), class: 'long reason'},
 ];
