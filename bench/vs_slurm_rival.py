@@ -25,6 +25,8 @@ QUIET = "SlurmctldDebug=error\nSlurmdDebug=error\n"
 HIGH_THROUGHPUT = ("SchedulerParameters=batch_sched_delay=20,bf_continue,bf_interval=300,bf_min_age_reserve=10800,"
                    "bf_resolution=600,bf_yield_interval=1000000,partition_job_depth=500,sched_max_job_start=200,"
                    "sched_min_interval=2000000\n")
+# For short jobs. With the guide's batch_sched_delay, Slurm refills the nodes only every 20 s.
+EAGER = "SchedulerParameters=batch_sched_delay=0,sched_interval=1,sched_min_interval=0\n"
 
 
 def enter(release: str) -> None:
