@@ -57,6 +57,7 @@ class Accounted(unittest.TestCase):
         wait_use(site, step, (170, 750), "TRESUsageInTot", "sacct")
         self.assertEqual(gpu_use(site, step, "TRESUsageInMax", "sacct"), (130, 400))
 
+    @unittest.skipIf("FLURM_DAEMONS" in os.environ, "slurmctld explains nothing")
     def test_the_report_after_the_end(self):
         with GpuSite(accounting=True, extra="JobAcctGatherFrequency=task=1\nMinJobAge=2") as site:
             jobs = {}

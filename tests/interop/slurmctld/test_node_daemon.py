@@ -68,7 +68,7 @@ class Restarts(PeerTest):
 
     def test_end_while_the_controller_is_away(self):
         job = self.start_job(self.WAITS + "exit 6")
-        self.c.kill_node("flurmctld")
+        self.c.kill_node("flurmctld", signal.SIGTERM)  # a killed slurmctld forgets the start, and may repeat it
         self.let_go(job)
         wait_for(lambda: not os.path.exists(f"{self.c.dir}/spool/n1/job{int(job):05}/slurm_script"), 10, "end of the script")
         self.c.start_missing()
