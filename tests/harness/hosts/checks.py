@@ -94,8 +94,10 @@ def check_task(job, runs, rows, task):
     row, states = final[-1], [row.state for row in rows]
     state, end = row.state.split()[0], int(row.end) if row.end.isdigit() else now()
     harmed = [f for run in runs for f in during(run.start - 15, run.last + 1, run.node, slack=20)]
+    # As in Slurm, the end time of a job that fails while it is suspended is that of the suspension.
+    last = max([end, *(call.end for call in job.ops["resume"])]) if state == "FAILED" else end
     harmed += [
-        f for each in rows for node in expand(each.nodelist) for f in during(job.submitted.start, end, node, slack=20)
+        f for each in rows for node in expand(each.nodelist) for f in during(job.submitted.start, last, node, slack=20)
     ]
     told = f"{name}: {states} {row.exitcode}; {[describe(run) for run in runs]} "
     told += context(runs[-1].last if runs else end)
