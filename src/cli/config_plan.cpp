@@ -6,6 +6,7 @@
 #include "cli/simulate/configuration.hpp"
 #include "cli/simulate/document.hpp"
 #include "cli/simulate/input.hpp"
+#include "conf/restart_settings.hpp"
 #include "simulator/job_impact.hpp"
 #include "simulator/setting_changes.hpp"
 #include "translate/partition_qos.hpp"
@@ -23,6 +24,24 @@ struct ConfigPlan {
   bool affects_jobs() const { return !jobs.running.empty() || !jobs.blocked.empty(); }
 };
 
+/// `loaded` has the controller's slurm.conf, which may no longer fit the files beside it.
+Result<void> check_restarts(const ScenarioFiles& loaded, const conf::Config& next, workload::Notes& warnings) {
+  workload::Notes ignored;
+  const Result<simulator::Scenario> before = load_scenario(loaded, ignored);
+  if (!before) {
+    warnings.emplace_back("Not checked: whether a changed setting needs a restart.");
+    return {};
+  }
+  const conf::Config& current = *before->config;
+  if (current.cluster_name != next.cluster_name || current.slurm_user_name != next.slurm_user_name)
+    return fail(Errc::einval, "'scontrol reconfigure' refuses a new ClusterName or SlurmUser; restart all daemons");
+  for (const auto& [reader, daemons] :
+       {std::pair{conf::Reader::controller, "controllers"}, {conf::Reader::node, "node daemons"}})
+    if (const std::string names = conf::settings_needing_restart(current, next, reader); !names.empty())
+      warnings.push_back(fmt::format("Restart the {} to apply {}.", daemons, names));
+  return {};
+}
+
 Result<ConfigPlan> make_plan(const PlanOptions& options) {
   ScenarioFiles files;
   FLURM_TRY(files.fallback, slurm_conf_path(options.local_dir));
@@ -34,6 +53,10 @@ Result<ConfigPlan> make_plan(const PlanOptions& options) {
   if (live.state.books_version != 0) {
     FLURM_TRY_VOID(ctld::check_partition_qos(*scenario.config, *live.state.books));
   }
+  ScenarioFiles loaded = files;
+  loaded.path = files.fallback;
+  loaded.text = live.slurm_conf;
+  FLURM_TRY_VOID(check_restarts(loaded, *scenario.config, plan.warnings));
   state::ClusterState after = live.state;
   FLURM_TRY_VOID(simulator::reconfigure(after, scenario));
   std::vector<conf::Diagnostic> reported;

@@ -56,6 +56,18 @@ class Plan(unittest.TestCase):
         c.wait_reason(too_long, "PartitionTimeLimit")
         self.assertIn("Settings that change\n  none", self.plan())
 
+    def test_settings_that_need_a_restart(self):
+        text = self.conf.read_text()
+        usual = json.loads(self.plan("--json"))["warnings"]
+        self.assertNotRegex(" ".join(usual), "(?i)restart")
+        self.conf.write_text(re.sub(r"(?m)^(StateSaveLocation|SlurmdSpoolDir)=.*", r"\g<0>.new", text))
+        self.assertEqual(json.loads(self.plan("--json"))["warnings"],
+                         [*usual, "Restart the controllers to apply StateSaveLocation.",
+                          "Restart the node daemons to apply SlurmdSpoolDir."])
+        self.conf.write_text(text.replace("ClusterName=", "ClusterName=new"))
+        self.assertIn("refuses a new ClusterName", self.plan(status=1))
+        self.conf.write_text(text)
+
     def test_compares_with_the_controller_and_not_the_file(self):
         included = self.conf.with_name("more.conf")
         included.write_text("MaxArraySize=50\n")
