@@ -43,7 +43,6 @@ corespec=-1
 corespec=*
 threadspec=1
 cpuspertask=2
-cpuspertask=0
 cpuspertask=99
 cpuspertres=gpu:2
 mempertres=gpu:10

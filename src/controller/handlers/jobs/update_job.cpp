@@ -135,6 +135,16 @@ void keep_operators_holds(const state::ClusterState& state, state::UpdateJobs& c
     command.targets = std::move(records);
 }
 
+/// Clients before 26.05 have no text for extern_only. Their own release changes the memory of pending jobs only.
+state::Reply with_known_codes(state::Reply reply, const Call& call) {
+  const auto replace = [&](Errc& code) {
+    if (code == Errc::extern_only && call.version < wire::v26_05) code = Errc::job_not_pending;
+  };
+  replace(reply.code);
+  for (state::TargetResult& result : reply.results) replace(result.code);
+  return reply;
+}
+
 /// Clients print the message of job_submit.lua, also if the code is that of success.
 Answer script_answer(const Call& call, Errc code, const std::string& message) {
   if (message.empty()) return rc_answer(call, code);
@@ -274,7 +284,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   if (lower && reply->code == Errc::success && !c.is_operator(call.uid))
     co_return rc_answer(call, Errc::prio_reset_fail);
   if (reply->code == Errc::success) co_return script_answer(call, Errc::success, script_message);
-  co_return target_answer(c, call, named, *reply);
+  co_return target_answer(c, call, named, with_known_codes(*reply, call));
 }
 
 }  // namespace flurm::ctld
