@@ -42,6 +42,7 @@ MORE_PACKAGES = {"26.05": ["slurmrestd", "sackd", "libslurm-dev", "libpam-slurm-
 DEVICES = ("/dev/null", "/dev/zero", "/dev/full", "/dev/random")
 
 # Holds the namespace. When its input ends, however the test has ended, it kills all that was started in there.
+# With cgroup v1, a frozen process outlives SIGKILL until it is thawed.
 KEEPER = """
 set -e
 if [ -n "$1" ]; then
@@ -55,7 +56,11 @@ found=yes
 while [ -n "$found" ]; do
   found=
   for each in /proc/[0-9]*; do
-    [ "$each" != /proc/$$ ] && [ "$each/ns/mnt" -ef /proc/$$/ns/mnt ] && kill -9 "${each#/proc/}" 2>&- && found=yes
+    [ "$each" != /proc/$$ ] && [ "$each/ns/mnt" -ef /proc/$$/ns/mnt ] && kill -9 "${each#/proc/}" 2>&- || continue
+    found=yes
+    while IFS=: read -r _ controller path; do
+      case $controller:$path in freezer:/slurm*) echo THAWED >"/sys/fs/cgroup/freezer$path/freezer.state" ;; esac
+    done 2>&- <"$each/cgroup"
   done
 done
 """
