@@ -21,7 +21,7 @@ const COLUMNS = [
   {title: 'State', value: job => isOnNodes(job) ? -Infinity : hasEnded(job) ? 1 : -(priorityOf(job) ?? 0), shown: jobState, class: 'state'},
   {title: 'CPUs', value: job => job.cpus, class: 'wide number from-940'},
   {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number from-940'},
-  {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide word from-1180'},
+  {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide priority from-1180'},
   {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide duration from-1180'},
   {title: 'Time left', value: leftUntil, shown: job => fromNow('', leftUntil(job)), class: 'wide duration'},
   {title: 'Expected start', value: expectedAt, shown: job => fromNow('in ', expectedAt(job)), class: 'wide start'},
