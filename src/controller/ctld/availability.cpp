@@ -42,7 +42,8 @@ void Availability::stop() { timer_.stop(); }
 Vitals Availability::vitals() const {
   const replog::Condition condition = log_.condition();
   // A peer gives up after kContactLostMs. It must not withdraw in favour of one that waits for the same election.
-  const bool is_current = contact_ms_ != 0 && barrier_delay_ms() < kContactLostMs / 2;
+  // So this ends with the second check at the barrier, also if a round trip takes a few milliseconds off the delay.
+  const bool is_current = contact_ms_ != 0 && barrier_delay_ms() <= kCheckMs;
   return {.serves = timer_.running() && is_current && context_.own_fault.empty() && !is_withdrawn(),
           .follows_log = !condition.disk_failed && log_.position().halted_at == 0,
           .disk_hangs = disk_hangs_ && condition.write_wait_ms >= kWriteOverdueMs,
