@@ -272,6 +272,10 @@ TEST_F(ColleaguesTest, the_service_mode_decides_about_waiting_clients) {
   EXPECT_EQ(read_in(members[2]->leader_proxy, ServiceMode::withdrawn), withdrawn);
   EXPECT_EQ(read_in(members[2]->leader_proxy, ServiceMode::no_quorum), stale);
   EXPECT_EQ(read_in(members[1]->leader_proxy, ServiceMode::no_quorum), failed) << "it has never been current";
+  members[0]->log.cut_off = false;
+  agreed.leader = 1;
+  EXPECT_TRUE(fence(2));
+  EXPECT_TRUE(fence(3));
 }
 
 TEST_F(ColleaguesTest, no_read_is_stale_once_a_leader_has_returned) {

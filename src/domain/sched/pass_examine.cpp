@@ -478,7 +478,8 @@ class Pass::Examination {
         job_.het        ? "All components of a heterogeneous job must start together, on separate nodes."
         : is_about_room ? "The scheduler has not reached the job yet."
                         : "The job cannot start on the nodes that were selected for it.",
-        answer.text != 0 ? pass_.texts_[answer.text - 1] : "");
+        answer.text != 0 ? pass_.texts_[answer.text - 1] : "",
+        is_about_room || job_.het ? About::job : About::usage);  // a limit, which other nodes may not exceed
   }
 
   Pass& pass_;

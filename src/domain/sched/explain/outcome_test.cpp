@@ -5,6 +5,7 @@
 #include <random>
 
 #include "acct/policy.hpp"
+#include "base/sanitizers.hpp"
 #include "sched/testing/world.hpp"
 #include "sched/types/explain.hpp"
 #include "sched/types/offer.hpp"
@@ -12,7 +13,7 @@
 namespace flurm::sched::test {
 namespace {
 
-constexpr std::uint32_t kSeeds = 2000;
+constexpr std::uint32_t kSeeds = kHasShadowMemory ? 200 : 2000;
 constexpr std::int64_t kHourS = 3600, kDayS = 24 * kHourS;
 constexpr std::uint32_t kLab = 2, kUsers[] = {3, 4, 6};  // associations; a user's ID is that of the association
 
@@ -129,9 +130,10 @@ class Situation {
 
   void reserve() {
     const std::string names = one_in(2) ? fmt::format("n[1-{}]", nodes_) : name(1 + below(nodes_));
-    model::Reservation& made =
-        w.reserve(fmt::format("r{}", w.view.reservations.size()), names, below(5) * kHourS, (1 + below(3)) * kHourS);
-    made.flags = (one_in(2) ? model::resv_flag::maint : 0) | (one_in(3) ? model::resv_flag::daily : 0);
+    const std::int64_t start_s = below(5) * kHourS, length_s = (1 + below(3)) * kHourS;
+    model::Reservation& made = w.reserve(fmt::format("r{}", w.view.reservations.size()), names, start_s, length_s);
+    made.flags = one_in(2) ? model::resv_flag::maint : 0;
+    if (one_in(3)) made.flags |= model::resv_flag::daily;
   }
 
   std::mt19937 dice_;
