@@ -179,7 +179,8 @@ class Files(Case):
         example = pathlib.Path(ROOT, "packaging/examples/simulate")
         self.assertEqual(subprocess.check_output([sys.executable, ROOT + "/tools/example_workload.py"]),
                          (example / "jobs.txt").read_bytes())
-        text = self.flurm("--jobs=jobs.txt", "--accounts=accounts.cfg", "--compare=proposed.conf", cwd=example)
+        text = self.flurm("--jobs=jobs.txt", "--accounts=accounts.cfg", "--compare=proposed.conf", "--trials=1",
+                          cwd=example)
         self.assertIn("Of the 600 jobs that run in both", text)
         self.assertRegex(text, r"Users who lose most\n(.+\n)+  ada ")
         self.assertNotIn("warning", text)

@@ -26,6 +26,14 @@ SECONDS_PER_SCRIPT = 240
 CGROUP_LOCK = "/run/lock/flurm-scenario-cgroups"
 
 
+def remove_job_cgroups() -> None:
+    """Those that an earlier site left. Slurm cannot launch a job in one that has a lower memory limit."""
+    for job in pathlib.Path("/sys/fs/cgroup").glob("*/slurm*/uid_*/job_87????"):
+        for directory, _, _ in os.walk(job, topdown=False):
+            with contextlib.suppress(OSError):
+                os.rmdir(directory)
+
+
 class ScenarioSite(SideBySide):
     parent = "/var/tmp"  # jobs with a private /tmp must see it
 
@@ -60,6 +68,7 @@ class ScenarioSite(SideBySide):
         if "cgroups" in self.options:  # equal node names and job IDs give equal paths
             self.lock = open(CGROUP_LOCK, "w")
             fcntl.flock(self.lock, fcntl.LOCK_EX)
+            remove_job_cgroups()
         super().make_namespaces()
         passwd, group = (pathlib.Path("/etc", name).read_text() for name in ("passwd", "group"))
         for name, uid in USERS.items():
