@@ -5,7 +5,7 @@
 
 namespace flurm::simulator {
 
-/// Evenly spread from 0 to below 1. The constants are those of SplitMix64.
+/// Evenly spread from 0 to below 1: the finalizer of SplitMix64 (Steele, Lea and Flood 2014), applied to each key.
 inline double drawn_from(std::initializer_list<std::uint64_t> keys) {
   std::uint64_t x = 0;
   for (const std::uint64_t each : keys) {

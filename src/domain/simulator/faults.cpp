@@ -64,7 +64,6 @@ Result<Faults> Faults::make(FaultOptions options, const state::ClusterState& sta
   return faults;
 }
 
-/// The finalizer of SplitMix64 (Steele, Lea and Flood 2014), applied to each number in turn.
 double Faults::draw(std::uint64_t a, std::uint64_t b, std::uint64_t c) const {
   return drawn_from({options_.seed, a, b, c});
 }
