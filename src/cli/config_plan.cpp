@@ -33,7 +33,7 @@ Result<void> check_restarts(const ScenarioFiles& loaded, const conf::Config& nex
     return {};
   }
   const conf::Config& current = *before->config;
-  if (current.cluster_name != next.cluster_name || current.slurm_user_name != next.slurm_user_name)
+  if (conf::changes_identity(current, next))
     return fail(Errc::einval, "'scontrol reconfigure' refuses a new ClusterName or SlurmUser; restart all daemons");
   for (const auto& [reader, daemons] :
        {std::pair{conf::Reader::controller, "controllers"}, {conf::Reader::node, "node daemons"}})

@@ -709,9 +709,7 @@ io::Task<Result<void>> Core::reread(bool checks_books) {
   if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
     if (const auto known = check_partition_qos(*loaded->config, *state->books); !known)
       co_return fail(known.error().code, "{}; the previous configuration remains in effect", known.error().text);
-  // With another SlurmUser, the nodes would stop obeying this controller.
-  if (loaded->config->cluster_name != controller_.config->cluster_name ||
-      loaded->config->slurm_user_name != controller_.config->slurm_user_name)
+  if (conf::changes_identity(*controller_.config, *loaded->config))
     co_return fail(Errc::einval,
                    "a new ClusterName or SlurmUser needs a restart; the previous configuration remains in effect");
   const std::string outdated = settings_needing_restart(*config_at_start_, *loaded->config, conf::Reader::controller);

@@ -36,4 +36,8 @@ std::string settings_needing_restart(const Config& at_start, const Config& now, 
   return names;
 }
 
+bool changes_identity(const Config& current, const Config& next) {
+  return current.cluster_name != next.cluster_name || current.slurm_user_name != next.slurm_user_name;
+}
+
 }  // namespace flurm::conf

@@ -12,4 +12,7 @@ enum class Reader : std::uint8_t { controller, node };
 /// A comma list of those that differ from what the daemon has started with; empty if none does.
 std::string settings_needing_restart(const Config& at_start, const Config& now, Reader reader);
 
+/// `scontrol reconfigure` refuses a new ClusterName or SlurmUser: the nodes would stop obeying the controller.
+bool changes_identity(const Config& current, const Config& next);
+
 }  // namespace flurm::conf
