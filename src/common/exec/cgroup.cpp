@@ -53,4 +53,8 @@ bool clear_cgroup(const CgroupPath& path) {
   return cleared;
 }
 
+bool has_oom_kill(const CgroupPath& path) {
+  return make_cgroup_tracker({.cgroup = StepCgroup{.path = path}})->has_oom_kill();
+}
+
 }  // namespace flurm::exec

@@ -17,11 +17,14 @@ class CgroupTracker : public ProcessTracker {
   virtual Result<void> create() = 0;
   /// One attempt to remove them, and to kill what is still in them. False while some are left.
   virtual bool clear() = 0;
+  /// Whether the kernel has killed a process of the step, or its step daemon, for lack of memory.
+  virtual bool has_oom_kill() const = 0;
 
   Result<void> join(TaskIndex task) final { return attach(0, separates_tasks() ? task : std::nullopt); }
   Result<void> adopt(pid_t pid) final { return attach(pid, std::nullopt); }
   Result<void> place(pid_t child) final { return adopt(child); }
   bool separates_tasks() const final { return spec().per_task; }
+  bool out_of_memory() final { return spec().job.memory_bytes != 0 && has_oom_kill(); }
   void remove() final;
 
  protected:
@@ -53,5 +56,7 @@ CgroupPath helper_cgroup(CgroupPath step, HelperKind kind);
 
 /// For a step whose supervisor was killed, and its helpers: see CgroupTracker::clear().
 bool clear_cgroup(const CgroupPath& path);
+/// For such a step, before it is cleared: see CgroupTracker::has_oom_kill().
+bool has_oom_kill(const CgroupPath& path);
 
 }  // namespace flurm::exec

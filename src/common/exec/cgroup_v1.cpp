@@ -74,11 +74,11 @@ class CgroupV1Tracker final : public CgroupTracker {
   }
 
   /// A kill is counted only in the victim's own cgroup.
-  bool out_of_memory() override {
+  bool has_oom_kill() const override {
     const auto had_kill = [](const std::string& directory) {
       return cgroup_number(read_cgroup(directory, "memory.oom_control"), "oom_kill") > 0U;
     };
-    return spec().job.memory_bytes != 0 && std::ranges::any_of(cgroup_subtree(step("memory")), had_kill);
+    return std::ranges::any_of(cgroup_subtree(step("memory")), had_kill);
   }
 
  private:

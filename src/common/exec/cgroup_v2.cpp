@@ -77,9 +77,7 @@ class CgroupV2Tracker final : public CgroupTracker {
     return out;
   }
 
-  bool out_of_memory() override {
-    return spec().job.memory_bytes != 0 && cgroup_number(read_cgroup(user_, "memory.events"), "oom_kill") > 0U;
-  }
+  bool has_oom_kill() const override { return cgroup_number(read_cgroup(step_, "memory.events"), "oom_kill") > 0U; }
 
  private:
   Result<void> move(pid_t pid, TaskIndex task) override {

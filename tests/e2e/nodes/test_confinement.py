@@ -108,6 +108,14 @@ class Memory(CgroupTest):
             self.assertEqual(self.batch(f"exec head -c 60M /dev/zero >{held.name}", "--mem=30")[0], "OUT_OF_MEMORY")
         self.assertNotIn("DRAIN", self.c.node("n1")["State"])
 
+    def test_an_oom_kill_is_reported_without_the_step_daemon(self):
+        self.configure(RAM + SWAP)
+        Path(self.c.work, "task").write_text("$@; kill -KILL $PPID; sleep 300")
+        for mib, state, message in ((70, "OUT_OF_MEMORY", "Out Of Memory"), (10, "FAILED", "Killed")):
+            with self.subTest(state):
+                self.assertEqual(self.batch(f"exec sh task {allocate(mib)}", "--mem=50")[0], state)
+                self.assertIn("task 0: " + message, self.c.refused("srun", "--mem=50", "sh", "task", allocate(mib)))
+
     def test_mem_spec_limit(self):
         self.configure(RAM + SWAP, node="MemSpecLimit=100")
         daemon = cgroups.of_process(self.c.pid("n1"), "memory")

@@ -8,6 +8,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "exec/cgroup.hpp"
 #include "exec/plugstack.hpp"
 #include "exec/pmix_directory.hpp"
 #include "io/timer.hpp"
@@ -184,6 +185,10 @@ io::Task<bool> Reporter::handle_fault(NodeJobPtr job, exec::StepState state) {
 /// `directory`: to be cleaned up by us, because no supervisor is left to do it; else empty.
 io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                 std::string directory) {
+  const bool was_killed = !state.end;
+  // Files in a tmpfs can keep a job at its limit when its tasks are gone. Then the kernel kills the step daemon, too.
+  if (was_killed && state.cgroup && exec::has_oom_kill(*state.cgroup))
+    state.end = exec::StepEnd{.wait_status = exec::kSignalOutOfMemory, .usage = state.usage};
   if (!directory.empty()) {
     auto cleaning = self.clean_up_after(state);
     co_await cleaning;
@@ -201,7 +206,7 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
   }
   io::Event told(self.node_.loop);
   if (!batch) {
-    io::spawn(tell_clients(self, job, link, state, told));
+    io::spawn(tell_clients(self, job, link, state, was_killed, told));
   } else {
     told.set({});
   }
@@ -286,13 +291,14 @@ io::Task<void> Reporter::kill_step(Reporter& self, exec::StepState state) {
 }
 
 io::Task<void> Reporter::tell_clients(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
-                                      io::Event told) {
+                                      bool was_killed, io::Event told) {
   if (link) {
     auto telling = self.clients_.tell_all(job, link);
     co_await telling;
-    state = link->state();
+    state.launch_told = link->state().launch_told;
+    state.tasks = link->state().tasks;
   }
-  if (!state.end) {
+  if (was_killed) {
     auto telling = self.clients_.tell_killed(std::move(state));
     co_await telling;
   }

@@ -85,7 +85,7 @@ class Reporter {
   static io::Task<void> kill_step(Reporter& self, exec::StepState state);
   static io::Task<void> wait_for_clients(NodeJobPtr job, io::Event told);
   static io::Task<void> tell_clients(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
-                                     io::Event told);
+                                     bool was_killed, io::Event told);
   NodeContext& node_;
   ClientReporter clients_;
   StepReports step_reports_;
