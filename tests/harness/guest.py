@@ -32,6 +32,8 @@ DAEMONS = ("flurmdbd", "flurmctld", "flurmnd")
 PROGRAMS = {"flurm", *DAEMONS, "flurmdev", "flurmstepd", "flurmspank", "flurmpmix", "flurmx11", "flurmcred", "flurmlua",
             "flurmlua51", "flurmhdf5"}
 BOOT_TIMEOUT = 1200
+# With a thread for each CPU, QEMU 7.2 can run a breakpoint that the kernel has removed again, and the kernel panics.
+ACCELERATOR = "tcg,thread=single"
 # These only slow down an emulated boot.
 MASKED = ("ldconfig", "systemd-binfmt", "systemd-journal-catalog-update", "systemd-hwdb-update", "systemd-sysusers",
           "modprobe@", "systemd-pstore")
@@ -91,7 +93,7 @@ class Guest:
         self.responses = self.agent.makefile()
         with port, open(self.directory + "/console", "a") as console:
             self.qemu = subprocess.Popen([
-                "setpriv", "--pdeathsig", "KILL", "qemu-system-x86_64", "-accel", "tcg", "-cpu", "Nehalem",
+                "setpriv", "--pdeathsig", "KILL", "qemu-system-x86_64", "-accel", ACCELERATOR, "-cpu", "Nehalem",
                 "-smp", str(self.smp), "-m", str(self.memory_mib), "-nodefaults", "-nic", "none", "-display", "none",
                 "-no-reboot", "-serial", "stdio", "-device", "virtio-rng-pci",
                 "-drive", f"file={self.directory}/disk,if=virtio",
