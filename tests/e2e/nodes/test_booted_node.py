@@ -118,6 +118,16 @@ class Node(BootedTest):
         self.root("mv /run/dbus/system_bus_socket{.away,}")
         self.assertTrue(self.scope_is_active())
 
+    def test_a_local_cluster_leaves_no_scope(self):
+        scopes = "systemctl list-units --no-legend 'n[12]_slurmstepd.scope'"
+        self.addCleanup(self.root, "flurm local down")
+        self.root("echo ProctrackType=proctrack/cgroup >extra; flurm local up --nodes 2 --conf-extra extra\n"
+                  'eval "$(flurm local env)"; srun -w n1 true; srun -w n2 sh -c "touch ran; sleep 300" &>/dev/null &')
+        self.wait("test -e /root/ran")
+        self.assertEqual(len(self.root(scopes).splitlines()), 2)
+        self.root("flurm local down")
+        self.wait(f'[ -z "$({scopes})" ]')
+
     def test_in_a_container_without_systemd(self):
         self.addCleanup(self.root, "systemctl stop container; systemctl start flurmnd")
         self.root("systemctl stop flurmnd; systemd-run -u container -p Delegate=yes unshare -Cm sh -ec "

@@ -15,6 +15,7 @@
 #include "conf/confinement.hpp"
 #include "conf/lines.hpp"
 #include "exec/cgroup_files.hpp"
+#include "exec/plugstack.hpp"
 #include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 #include "io/clock.hpp"
@@ -201,7 +202,9 @@ Result<void> NodeCgroups::create_scope(const std::string& hierarchy) {
   const std::string scope = exec::cgroup_child(hierarchy, scope_cgroup());
   if (!exec::cgroup_processes(scope).empty()) return {};
   exec::remove_cgroups(scope.substr(0, scope.rfind('/')), scope_name());  // left over from IgnoreSystemd
-  FLURM_TRY(const pid_t pid, exec::spawn({.program = "/bin/sleep", .argv = {"sleep", "infinity"}}));
+  // `flurm local down` recognizes the processes of its cluster by their environment.
+  FLURM_TRY(const pid_t pid,
+            exec::spawn({.program = "/bin/sleep", .argv = {"sleep", "infinity"}, .env = exec::plugin_environment()}));
   placeholder_ = pid;
   children_.watch(pid, [this, pid](int, const rusage&) {
     if (placeholder_ == pid) placeholder_ = 0;
