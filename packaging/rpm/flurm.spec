@@ -160,6 +160,9 @@ systemctl kill --kill-who=main --signal=USR1 flurmnd.service || :
 %exit_unless_active flurmdbd
 systemctl restart flurmdbd.service || :
 
+%preun
+[ "$1" != 0 ] || systemctl disable --now flurm-backup.timer 2>/dev/null || :
+
 %preun -n flurmctld
 %stop_on_removal flurmctld
 

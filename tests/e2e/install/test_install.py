@@ -25,6 +25,11 @@ sbatch --wait -o job.out --wrap 'echo "job $SLURM_JOB_ID on $(hostname)"'
 cat job.out
 """
 
+NO_TIMER = r"""
+[ "$(systemctl is-active flurm-backup.timer)" = inactive ]
+[ -z "$(find /etc/systemd -name flurm-backup.timer)" ]
+"""
+
 UNITS = r"""
 dpkg -i /packages/*.deb
 [ -z "$(systemd-analyze verify --man=no /usr/lib/systemd/system/flurm*.service 2>&1)" ]
@@ -56,9 +61,10 @@ touch go
 wait_for '[ -z "$(squeue -h)" ]'
 cat long.out
 
+systemctl enable --now flurm-backup.timer
 dpkg --purge flurmctld flurmnd flurmdbd flurm
 [ -z "$(pgrep flurm)" ]
-"""
+""" + NO_TIMER
 
 BY_HAND = r"""
 PATH=/opt/flurm/bin:/opt/flurm/sbin:$PATH
@@ -84,9 +90,10 @@ install_rpms
 daemons=$(systemctl show --value -p MainPID flurmctld flurmnd)
 install_rpms
 wait_for '[ "$(readlink $(printf "/proc/%s/exe " $daemons) | xargs)" = "/usr/sbin/flurmctld /usr/sbin/flurmnd" ]'
+systemctl enable --now flurm-backup.timer
 rpm --erase --force-debian flurmctld flurmnd flurmdbd flurm
 wait_for '[ -z "$(pgrep flurm)" ]'
-"""
+""" + NO_TIMER
 
 # As docs/admin/install.md says.
 INSTALL_CLONE = f"""
