@@ -6,6 +6,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <cstdarg>
+
 // die_after_fork: replicated_log_test forks children that start threads.
 #define FLURM_COMMON_OPTIONS "halt_on_error=1:print_stacktrace=1:print_suppressions=0:die_after_fork=0"
 
@@ -25,9 +28,28 @@ extern "C" const char* __ubsan_default_options() { return default_options(); }
 extern "C" const char* __tsan_default_options() { return default_options(); }
 /// OpenPMIx does not free everything when it is finalized.
 extern "C" const char* __lsan_default_suppressions() { return "leak:libpmix.so"; }
-/// TSan sees neither libuv's close, which is a raw system call, nor the write-ahead log's openat(). So it takes a log
-/// file for the socket that had its number. OpenPMIx's listener thread closes the pipe that woke it.
-extern "C" const char* __tsan_default_suppressions() {
-  return "race:wal/posix_files.cpp\nrace:pmix_ptl_base_stop_listening";
-}
+/// OpenPMIx's listener thread closes the pipe that woke it.
+extern "C" const char* __tsan_default_suppressions() { return "race:pmix_ptl_base_stop_listening"; }
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+
+#ifdef __x86_64__
+/// libuv closes descriptors through syscall(), which TSan does not intercept. It would then report a race between a
+/// closed socket and another thread's file with the same number. dlsym() cannot be used before TSan is initialized.
+extern "C" long syscall(long number, ...) noexcept {  // NOLINT(cert-dcl50-cpp): replaces the C library's
+  long words[6];
+  std::va_list arguments;
+  va_start(arguments, number);
+  for (long& word : words) word = va_arg(arguments, long);
+  va_end(arguments);
+  if (number == SYS_close) return close(static_cast<int>(words[0]));
+  long result = number;
+  asm volatile("mov %4, %%r10; mov %5, %%r8; mov %6, %%r9; syscall"
+               : "+a"(result)
+               : "D"(words[0]), "S"(words[1]), "d"(words[2]), "m"(words[3]), "m"(words[4]), "m"(words[5])
+               : "rcx", "r8", "r9", "r10", "r11", "memory");
+  constexpr long kErrnoMax = 4095;
+  if (result >= 0 || result < -kErrnoMax) return result;
+  errno = static_cast<int>(-result);
+  return -1;
+}
+#endif
