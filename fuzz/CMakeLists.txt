@@ -19,14 +19,15 @@ if(FLURM_FUZZ)
   target_link_libraries(fuzz_streams PRIVATE flurm_codec PkgConfig::LZ4)
   target_compile_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
-  add_executable(fuzz_token fuzz_token.cpp ${CMAKE_SOURCE_DIR}/src/slurm/wire/token.cpp)
-  target_link_libraries(fuzz_token PRIVATE flurm_base)
+  add_executable(fuzz_token fuzz_token.cpp)
+  target_link_libraries(fuzz_token PRIVATE flurm_wire)
   target_compile_options(fuzz_token PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_token PRIVATE -fsanitize=fuzzer)
   # One program for all parsers of texts, of as few files as it takes: each is compiled a second time for it.
   set(parsers domain/sched/types/features common/http/request node/noded/jobs/container_config
               accounting/dbd/slurmdbd/slurm_archive accounting/store/archive accounting/store/columns
-              accounting/store/select_list domain/sched/types/extra_constraints domain/translate/sbatch_options)
+              accounting/store/closed_usage accounting/store/select_list
+              domain/sched/types/extra_constraints domain/translate/sbatch_options)
   list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   add_executable(fuzz_texts fuzz_texts.cpp ${parsers})
   target_link_libraries(fuzz_texts PRIVATE flurm_conf flurm_workload)
