@@ -1,11 +1,13 @@
 // sched/explain/outcome_test.cpp — explanations and offers against what then happens, in generated situations.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <random>
+#include <string>
 
 #include "acct/policy.hpp"
-#include "base/sanitizers.hpp"
 #include "sched/testing/world.hpp"
 #include "sched/types/explain.hpp"
 #include "sched/types/offer.hpp"
@@ -13,7 +15,11 @@
 namespace flurm::sched::test {
 namespace {
 
-constexpr std::uint32_t kSeeds = kHasShadowMemory ? 200 : 2000;
+/// At least 200, so that every kind of answer occurs often enough.
+std::uint32_t seed_count() {
+  const char* const count = std::getenv("FLURM_SEEDS");
+  return count != nullptr ? std::max(200U, static_cast<std::uint32_t>(std::stoul(count))) : 2000;
+}
 constexpr std::int64_t kHourS = 3600, kDayS = 24 * kHourS;
 constexpr std::uint32_t kLab = 2, kUsers[] = {3, 4, 6};  // associations; a user's ID is that of the association
 
@@ -240,10 +246,10 @@ Tally check_seeds(std::uint32_t seeds, const std::function<void(Explanation&)>& 
 }
 
 TEST(ExplanationOutcome, what_is_said_comes_true) {
-  Tally tally = check_seeds(kSeeds);
+  Tally tally = check_seeds(seed_count());
   EXPECT_EQ(tally.faults, std::vector<std::string>()) << tally.faults.size() << " faults";
   for (const char* what : {"never", "not never", "earliest", "firm", "likely", "remedy", "later remedy"})
-    EXPECT_GT(tally.checked[what], kSeeds / 10) << what;
+    EXPECT_GT(tally.checked[what], seed_count() / 10) << what;
 }
 
 TEST(ExplanationOutcome, a_planted_wrong_start_time_is_caught) {
@@ -266,7 +272,7 @@ TEST(ExplanationOutcome, a_planted_wrong_start_time_is_caught) {
 
 TEST(ExplanationOutcome, an_offered_job_starts_at_once_and_a_larger_one_does_not) {
   std::size_t offered = 0;
-  for (std::uint32_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint32_t seed = 0; seed < seed_count(); ++seed) {
     World w = Situation(seed).w;
     w.limits.policy.shortest_first = false;  // it lets short jobs pass those that an offer leaves room for
     w.view.partitions.pop_back();            // likewise its tier
@@ -287,7 +293,7 @@ TEST(ExplanationOutcome, an_offered_job_starts_at_once_and_a_larger_one_does_not
     if (offer.on_one_node->minutes == kInfinite32) continue;
     EXPECT_FALSE(starts({offer.on_one_node->count, offer.on_one_node->minutes + 2}, true)) << seed;
   }
-  EXPECT_GT(offered, kSeeds / 5);
+  EXPECT_GT(offered, seed_count() / 5);
 }
 
 struct Causes : testing::Test, World {
