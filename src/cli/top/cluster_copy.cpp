@@ -66,7 +66,7 @@ void ClusterCopy::apply(std::string_view name, std::string_view data) {
   const json event = json::parse(data);
   ++version;
   if (name == "begin") {
-    cluster = event.at("cluster");
+    cluster = event.at("cluster").get<std::string>();
     user = event.at("user").is_null() ? "" : event.at("user").get<std::string>();
     is_operator = event.at("operator");
     sees_nodes = event.at("sees_nodes");
