@@ -185,8 +185,16 @@ io::Task<Result<std::string>> ClusterOrders::remove_here(std::string name) {
   const cluster::Member gone = *found;
   const bool voted = membership_tracker_.votes(gone.id);
   if (voted) {
-    auto checking = check_quorum_without(gone);
-    if (Result<void> enough = co_await checking; !enough) co_return fail(enough.error());
+    // A controller whose connection is just being restored does not answer the first request.
+    constexpr std::uint64_t kReconnectMs = 1000;
+    for (const io::Deadline deadline = io::Deadline::in_ms(kReconnectMs);;) {
+      auto checking = check_quorum_without(gone);
+      const Result<void> enough = co_await checking;
+      if (enough) break;
+      if (deadline.left_ms() == 0) co_return fail(enough.error());
+      auto pause = io::sleep(loop_, kAskAgainMs);
+      co_await pause;
+    }
   }
   if (gone.id == link_.self()) {
     // Another one takes over first, so that clients notice nothing.
