@@ -123,7 +123,7 @@ class Node(BootedTest):
         self.addCleanup(self.root, "flurm local down")
         self.root("echo ProctrackType=proctrack/cgroup >extra; flurm local up --nodes 2 --conf-extra extra\n"
                   'eval "$(flurm local env)"; srun -w n1 true; srun -w n2 sh -c "touch ran; sleep 300" &>/dev/null &')
-        self.wait("test -e /root/ran")
+        self.wait("test -e ran")
         self.assertEqual(len(self.root(scopes).splitlines()), 2)
         self.root("flurm local down")
         self.wait(f'[ -z "$({scopes})" ]')
