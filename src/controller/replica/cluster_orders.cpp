@@ -179,22 +179,26 @@ io::Task<Result<void>> ClusterOrders::check_quorum_without(cluster::Member gone)
   co_return Result<void>{};
 }
 
+/// A controller whose connection is just being restored does not answer the first request.
+io::Task<Result<void>> ClusterOrders::wait_for_quorum_without(cluster::Member gone) {
+  constexpr std::uint64_t kReconnectMs = 1000;
+  for (const io::Deadline deadline = io::Deadline::in_ms(kReconnectMs);;) {
+    auto checking = check_quorum_without(gone);
+    Result<void> enough = co_await checking;
+    if (enough || deadline.left_ms() == 0) co_return enough;
+    auto pause = io::sleep(loop_, kAskAgainMs);
+    co_await pause;
+  }
+}
+
 io::Task<Result<std::string>> ClusterOrders::remove_here(std::string name) {
   const Result<cluster::Member> found = find(name);
   if (!found) co_return fail(Errc::already_done, "{}", found.error().text);
   const cluster::Member gone = *found;
   const bool voted = membership_tracker_.votes(gone.id);
   if (voted) {
-    // A controller whose connection is just being restored does not answer the first request.
-    constexpr std::uint64_t kReconnectMs = 1000;
-    for (const io::Deadline deadline = io::Deadline::in_ms(kReconnectMs);;) {
-      auto checking = check_quorum_without(gone);
-      const Result<void> enough = co_await checking;
-      if (enough) break;
-      if (deadline.left_ms() == 0) co_return fail(enough.error());
-      auto pause = io::sleep(loop_, kAskAgainMs);
-      co_await pause;
-    }
+    auto waiting = wait_for_quorum_without(gone);
+    if (Result<void> enough = co_await waiting; !enough) co_return fail(enough.error());
   }
   if (gone.id == link_.self()) {
     // Another one takes over first, so that clients notice nothing.

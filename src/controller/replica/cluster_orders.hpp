@@ -56,6 +56,7 @@ class ClusterOrders {
   Result<cluster::Member> find(std::string_view name) const;
   /// The others of which more than half must be there once `gone` is removed.
   io::Task<Result<void>> check_quorum_without(cluster::Member gone) const;
+  io::Task<Result<void>> wait_for_quorum_without(cluster::Member gone);
 
   io::Loop& loop_;
   cluster::Link& link_;
