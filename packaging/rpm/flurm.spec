@@ -123,6 +123,7 @@ mv %{buildroot}/etc/logrotate.d %{buildroot}%{_datadir}/doc/flurm/examples/
 # An installation neither enables nor starts a unit. An upgrade makes a running daemon use the new program.
 %define exit_unless_active() systemctl daemon-reload 2>/dev/null && systemctl --quiet is-active %1.service || exit 0
 %define stop_on_removal() [ "$1" != 0 ] || systemctl disable --now %1.service 2>/dev/null || :
+%define reload_on_removal [ "$1" != 0 ] || systemctl daemon-reload 2>/dev/null || :
 
 # Once Slurm's names are removed, Slurm's daemon must not start: it cannot read FLURM's state. As in debian/compat.postrm.in.
 %define block_file() /etc/systemd/system/%1.service.d/replaced-by-flurm.conf
@@ -172,9 +173,19 @@ systemctl restart flurmdbd.service || :
 %preun -n flurmdbd
 %stop_on_removal flurmdbd
 
+%postun
+%reload_on_removal
+
+%postun -n flurmctld
+%reload_on_removal
+
+%postun -n flurmnd
+%reload_on_removal
+
 %postun -n flurmdbd
 # flurmdbd writes these before each start; they must not apply to the unit of another version.
 rm -f /run/systemd/system/flurmdbd.service.d/50-strict.conf /run/systemd/system/flurmdbd.service.d/60-exceptions.conf
+%reload_on_removal
 
 %posttrans -n flurmctld-compat
 %unblock_unit slurmctld

@@ -93,6 +93,7 @@ wait_for '[ "$(readlink $(printf "/proc/%s/exe " $daemons) | xargs)" = "/usr/sbi
 systemctl enable --now flurm-backup.timer
 rpm --erase --force-debian flurmctld flurmnd flurmdbd flurm
 wait_for '[ -z "$(pgrep flurm)" ]'
+[ "$(systemctl show --value -p LoadState flurmctld flurmnd flurmdbd | xargs)" = "not-found not-found not-found" ]
 """ + NO_TIMER
 
 # As docs/admin/install.md says.
