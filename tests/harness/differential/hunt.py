@@ -28,8 +28,8 @@ def run_seed(release, seed):
     try:
         with Answers(release, "slurm", config, CACHE) as slurm:
             slurm.of(cases)
-    except subprocess.TimeoutExpired:
-        print(f"Seed {seed} is not compared: Slurm stopped responding.", flush=True)
+    except (subprocess.TimeoutExpired, AssertionError) as error:
+        print(f"Seed {seed} is not compared, because Slurm failed: {error}", flush=True)
         return []
     return compare.run(release, config, cases)
 

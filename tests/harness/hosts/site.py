@@ -173,6 +173,7 @@ def build_site():
         RUN.dir = tempfile.mkdtemp(prefix="flurm-hosts-")
         sh(f"mount -t tmpfs -o mode=755 site {RUN.dir}")
         atexit.register(sh, f"umount -l {RUN.dir}; rmdir {RUN.dir}")
+    os.makedirs(RUN.dir, exist_ok=True)
     if RUN.federation:
         RUN.clusters["south"] = "s"
     for cluster, prefix in RUN.clusters.items():
