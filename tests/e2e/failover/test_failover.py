@@ -6,6 +6,7 @@ Every second leader that falls does so in a burst of submissions, and is for its
 they come through: some were done, and nobody was told.
 
 FLURM_ROUNDS: how many faults (12). What they cost is printed, never asserted.
+FLURM_FAULT_KINDS: which faults (kill,freeze,cut).
 """
 
 import bisect
@@ -27,6 +28,7 @@ from harness.field import Field, isolate
 from harness.linear import NEW_JOB, Op, explain, job_step, wrong_end
 
 ROUNDS = int(os.environ.get("FLURM_ROUNDS", "12"))
+FAULTS = os.environ.get("FLURM_FAULT_KINDS", "kill,freeze,cut").split(",")
 SEED = int(os.environ.get("FLURM_SEED", str(os.getpid())))
 
 
@@ -177,7 +179,7 @@ class Failover(unittest.TestCase):
                 leader = wait_for(field.leader, 10, "a leader")
                 followers = [name for name in field.names if name != leader]
                 victim = leader if dice.random() < 0.5 else dice.choice(followers)
-                fault = dice.choice([field.kill, field.freeze, field.cut])
+                fault = getattr(field, dice.choice(FAULTS))
                 style = next(styles) if victim == leader else ""
                 with self.burst_into_silence(dice, leader, dice.choice(followers)) if style else contextlib.nullcontext():
                     self.down[victim] = True
