@@ -194,6 +194,25 @@ class Silent(LostTest):
             for task in range(2):
                 os.unlink(f"{self.c.work}/where.{task}")
 
+    @unittest.skipIf(REAL or REAL_NODES, "under slurmd srun waits on, and the step stays")
+    def test_a_killed_step_daemon_ends_only_its_own_step(self):
+        job = self.c.submit("-wn1", "--no-requeue", "-o", f"{self.c.work}/%j", script="""
+            mkfifo started done
+            srun --overlap sh -c 'echo >started; cat done' & cat started
+            srun --overlap sh -c 'kill -9 $PPID; sleep 100'
+            echo other step >done; wait $!""")
+        self.assertEqual(self.c.wait_end(job)["JobState"], "COMPLETED")
+        self.assertIn("other step\n", self.c.read(job))
+
+    @unittest.skipIf(REAL or REAL_NODES, "under slurmd srun waits on, and the step stays")
+    def test_a_step_daemon_that_is_killed_during_the_launch_ends_its_tasks(self):
+        """Tasks with output files are started one by one. The first kills the step daemon meanwhile."""
+        task = "[ $SLURM_PROCID = 0 ] || exit; echo $$ >where.0; kill -9 $PPID; exec sleep 100"
+        self.c.try_run("srun", "-wn1", "--overcommit", "-n256", "-oout.%t", "sh", "-c", task)
+        with open(self.c.work + "/where.0") as file:
+            pid = int(file.read())
+        wait_for(lambda: not is_alive(pid), 20, "the end of the task")
+
     def test_a_step_that_its_node_has_forgotten_is_told_to_srun(self):
         salloc = self.start("salloc", "-w", "n[1-2]", "sh", "-c", f"srun -l sh -c '{RUN}'; echo code $?")
         rows = self.begun(2)

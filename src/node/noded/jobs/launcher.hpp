@@ -92,6 +92,8 @@ class Launcher {
   io::Task<Errc> start_step(NodeJobPtr job, wire::BatchJobLaunch order);
   void give_up(const std::string& directory, const std::string& name);
   io::Task<void> recover_step(std::string directory, std::uint32_t step_id);
+  /// Cleans up after a step daemon that did not confirm its launch. It may have started tasks before it was killed.
+  io::Task<void> discard_step(std::uint32_t job_id, std::uint32_t step_id);
   io::Task<void> adopt_steps(std::vector<std::string> names);
   io::Task<void> adopt_step(exec::StepKey key, io::Event done);
   void add_adopted(const std::shared_ptr<AdoptedStep>& link);

@@ -1,4 +1,4 @@
-// noded/jobs/step_recovery.cpp — the part of Launcher that runs at start: steps that outlived an earlier daemon.
+// noded/jobs/step_recovery.cpp — the part of Launcher for steps that outlived an earlier daemon, or their own.
 #include <unistd.h>
 
 #include "base/log.hpp"
@@ -7,6 +7,7 @@
 #include "exec/step_order.hpp"
 #include "io/timer.hpp"
 #include "noded/context/spool_files.hpp"
+#include "noded/jobs/container.hpp"
 #include "noded/jobs/launcher.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
 
@@ -216,6 +217,19 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
     co_return;
   }
   reporter_.step_found_dead(job, std::move(*state), directory);
+}
+
+io::Task<void> Launcher::discard_step(std::uint32_t job_id, std::uint32_t step_id) {
+  const std::string directory = step_directory(node_.setup.settings.spool_directory, job_id, step_id);
+  // The state file is written before anything else is created.
+  if (const auto state = read_state(directory + "/" + exec::step_file_name(step_id) + ".state")) {
+    auto cleaning = reporter_.clean_up_after(*state);
+    co_await cleaning;
+    auto removing = reporter_.remove_pmix_files(*state);
+    co_await removing;
+    if (node_.setup.settings.oci) io::spawn(remove_container(node_, state->key, state->uid, state->gid));
+  }
+  remove_step_files(directory, step_id);
 }
 
 }  // namespace flurm::noded

@@ -210,7 +210,7 @@ TEST_F(StepRecoveryTest, a_job_of_that_number_elsewhere_on_the_machine_is_left_a
   std::vector<pid_t> left_alone;
   for (const auto& environment : others) left_alone.push_back(process_of(uid_, environment));
   const pid_t own = process_of(uid_, {conf, "SLURMD_NODENAME=n1", "SLURM_JOB_ID=7"});
-  EXPECT_EQ(kill_orphans(setup_.facts, 7, uid_), 1);
+  EXPECT_EQ(kill_orphans(setup_.facts, {.job_id = 7, .step_id = kBatchStep}, uid_), 1);
   int status = 0;
   EXPECT_EQ(waitpid(own, &status, 0), own);
   EXPECT_EQ(WTERMSIG(status), SIGKILL);

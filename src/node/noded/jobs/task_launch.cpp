@@ -16,7 +16,6 @@
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/gres_environment.hpp"
 #include "noded/resources/memory_binding.hpp"
-#include "noded/supervisors/orphaned_steps.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -250,8 +249,8 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep&
   }
   if (link) co_return Result<void>{};
   log(Level::error, "noded.supervisor", {{"job_id", job->id()}, {"error", link.error().text}});
-  const std::uint32_t step_id = step.key().step_id;
-  remove_step_files(step_directory(setup.settings.spool_directory, job->id(), step_id), step_id);
+  auto discarding = discard_step(job->id(), step.key().step_id);
+  co_await discarding;
   auto diagnosing = reporter_.faults().diagnose();
   const std::string fault = co_await diagnosing;
   co_return fail(blame(job, fault, {Errc::node_execve_failed, ""}));
@@ -328,11 +327,13 @@ io::Task<Errc> Launcher::start_extern_step(NodeJobPtr job, std::optional<exec::S
   if (link && (*link)->state().end) {
     auto diagnosing = reporter_.faults().diagnose(*(*link)->state().end);
     fault = co_await diagnosing;
+  } else if (!link) {
+    auto discarding = discard_step(job->id(), kExternStep);
+    co_await discarding;
   }
   --job->launching;
   job->changed.notify();
   if (link) co_return fault.empty() ? Errc::success : Errc::node_setup_environment;
-  remove_step_files(step_directory(setup.settings.spool_directory, job->id(), kExternStep), kExternStep);
   log(Level::error, "noded.supervisor", {{"job_id", job->id()}, {"error", link.error().text}});
   co_return Errc::node_execve_failed;
 }

@@ -118,11 +118,10 @@ io::Task<std::optional<std::uint32_t>> Reporter::ask_while_wanted(NodeJobPtr job
   co_return std::nullopt;
 }
 
-/// What the step's supervisor, which was killed, left behind.
 io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   const NodeSetup& setup = node_.setup;
-  auto killing = io::on_slow_worker(node_.loop, [facts = setup.facts, job_id = state.key.job_id, uid = state.uid] {
-    return kill_orphans(facts, job_id, uid);
+  auto killing = io::on_slow_worker(node_.loop, [facts = setup.facts, step = state.key, uid = state.uid] {
+    return kill_orphans(facts, step, uid);
   });
   (void)co_await killing;
   remove_dead_sockets(setup.settings.spool_directory, setup.facts.node_name, state.key);
@@ -132,7 +131,6 @@ io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   }
 }
 
-/// The step daemon has crashed, or has failed to remove them.
 io::Task<void> Reporter::remove_pmix_files(const exec::StepState& state) {
   const std::string job_directory = exec::job_directory(node_.setup.settings.spool_directory, state.key.job_id);
   const std::string path = exec::pmix_directory(job_directory, state.key, state.mpi_job_id);

@@ -27,6 +27,10 @@ class Reporter {
   void step_over(NodeJobPtr job, StepLink::Ptr link);
   /// The same for a step of which only the state file is left; removes `directory`.
   void step_found_dead(NodeJobPtr job, exec::StepState state, std::string directory);
+  /// Removes the processes, sockets and cgroup that a killed step daemon has left.
+  io::Task<void> clean_up_after(exec::StepState state);
+  /// Removes the step's PMIx directory, if its step daemon has crashed or has failed to.
+  io::Task<void> remove_pmix_files(const exec::StepState& state);
 
   /// Tells the controller once more how a batch step ended that it ordered again: it forgot. Counts in job->reports
   /// meanwhile.
@@ -73,8 +77,6 @@ class Reporter {
                                std::string directory);
   /// Drains the node if the step has failed through its fault. True if the step was a script that now runs elsewhere.
   io::Task<bool> handle_fault(NodeJobPtr job, exec::StepState state);
-  io::Task<void> clean_up_after(exec::StepState state);
-  io::Task<void> remove_pmix_files(const exec::StepState& state);
   io::Task<std::optional<std::uint32_t>> report_step(NodeJobPtr job, wire::StepComplete report);
   static io::Task<void> report_again(Reporter& self, NodeJobPtr job);
   static io::Task<void> report_never_started(Reporter& self, NodeJobPtr job, std::string directory, std::string note);

@@ -28,9 +28,13 @@ namespace {
 
 constexpr std::size_t kEnvironmentMax = 16u << 20;
 
-/// What the environment of each process of the job says; batch_environment() and step_environment() put it there.
-std::vector<std::string> entries_of(const NodeFacts& node, std::uint32_t job_id) {
-  return {fmt::format("SLURM_JOB_ID={}", job_id), "SLURMD_NODENAME=" + node.node_name, "SLURM_CONF=" + node.slurm_conf};
+/// What the environment of each process of the step says; batch_environment() and step_environment() put it there.
+std::vector<std::string> entries_of(const NodeFacts& node, const exec::StepKey& step) {
+  std::vector<std::string> entries{fmt::format("SLURM_JOB_ID={}", step.job_id), "SLURMD_NODENAME=" + node.node_name,
+                                   "SLURM_CONF=" + node.slurm_conf};
+  if (step.step_id != kBatchStep && step.step_id != kInteractiveStep)
+    entries.push_back(fmt::format("SLURM_STEP_ID={}", step.step_id));
+  return entries;
 }
 
 bool belongs(pid_t pid, const std::vector<std::string>& entries, std::uint32_t uid) {
@@ -46,8 +50,8 @@ bool belongs(pid_t pid, const std::vector<std::string>& entries, std::uint32_t u
 
 }  // namespace
 
-int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid) {
-  const std::vector<std::string> entries = entries_of(node, job_id);
+int kill_orphans(const NodeFacts& node, const exec::StepKey& step, std::uint32_t uid) {
+  const std::vector<std::string> entries = entries_of(node, step);
   struct Close {
     void operator()(DIR* directory) const { closedir(directory); }
   };
@@ -62,7 +66,7 @@ int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid)
     const exec::ProcessHandle process = exec::ProcessHandle::open(pid);
     if (belongs(pid, entries, uid) && process.signal(SIGKILL)) ++killed;
   }
-  if (killed > 0) log(Level::warn, "noded.strays_killed", {{"job_id", job_id}, {"processes", killed}});
+  if (killed > 0) log(Level::warn, "noded.strays_killed", {{"job_id", step.job_id}, {"processes", killed}});
   return killed;
 }
 

@@ -9,10 +9,11 @@ namespace flurm::noded {
 
 struct NodeFacts;
 
-/// Kills the processes of `uid` whose environment names the job on this node of this cluster: without its supervisor
-/// nothing else tells them from others, and another cluster on the same machine has a job of that number, too. Returns
-/// how many. Reading a process's memory can block, so call it on a worker.
-int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid);
+/// Kills the processes of `uid` whose environment names the step on this node of this cluster: without its supervisor
+/// nothing else tells them from others, and another cluster on the same machine has a job of that number, too. The
+/// batch and the interactive step include all steps of their job, which ends with them. Returns how many. Reading a
+/// process's memory can block, so call it on a worker.
+int kill_orphans(const NodeFacts& node, const exec::StepKey& step, std::uint32_t uid);
 
 /// Does the same to all processes in the control group that such a step may have, and gives the group back. False while
 /// some have not ended yet; to be called again.

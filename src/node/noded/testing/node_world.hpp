@@ -152,7 +152,7 @@ class NodeWorld : public testing::Test {
     stop_checks();
     for (const auto& [id, job] : node_->jobs.all()) {
       for (const auto& [step, link] : job->steps) kill(static_cast<pid_t>(link->state().supervisor_pid), SIGKILL);
-      kill_orphans(setup_.facts, id, uid_);
+      kill_orphans(setup_.facts, {.job_id = id, .step_id = kBatchStep}, uid_);
     }
     (void)!std::system(("rm -rf " + dir_).c_str());
   }
