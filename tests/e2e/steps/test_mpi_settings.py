@@ -62,6 +62,10 @@ class Site(Configured):
         try:
             wait_for(lambda: len(re.findall(pattern, said.read_text())) >= count, 60, pattern)
             return sorted(re.findall(pattern, said.read_text()))
+        except AssertionError as error:
+            error.add_note(f"{client.args} has the status {client.poll()} and wrote:\n{said.read_text()}")
+            error.add_note(self.run("squeue") + self.run("squeue", "--steps"))
+            raise
         finally:
             client.kill()
             client.wait()
