@@ -16,6 +16,7 @@ flurm_test(NAME new_files KIND shape COMMAND ${lint} --changed)
 flurm_test(NAME new_files_all KIND shape COMMAND ${lint})
 flurm_test(NAME headers KIND shape
   COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target all_verify_interface_header_sets)
+flurm_test(NAME dev_build KIND preset COMMAND ${tools}/build --preset dev)
 flurm_test(NAME install_packages KIND unit COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_install_packages.py)
 flurm_test(NAME configure KIND shape COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_configure.py)
 flurm_test(NAME unit_modes KIND unit COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_unit_modes.py)

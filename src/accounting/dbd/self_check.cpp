@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "io/clock.hpp"
 #include "io/worker.hpp"
 
 namespace flurm::dbd {

@@ -37,6 +37,7 @@
 #include "exec/program.hpp"
 #include "http/server.hpp"
 #include "http_api/api.hpp"
+#include "http_api/viewer.hpp"
 #include "io/clock.hpp"
 #include "io/successor.hpp"
 #include "io/timer.hpp"

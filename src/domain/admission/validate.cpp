@@ -12,6 +12,7 @@
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "conf/values.hpp"
+#include "model/bounds.hpp"
 #include "model/client_rules.hpp"
 #include "model/job_defaults.hpp"
 #include "model/job_size.hpp"

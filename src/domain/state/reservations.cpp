@@ -12,6 +12,7 @@
 #include "model/reservation_overlap.hpp"
 #include "state/adoption.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "state/pending_rules.hpp"
 #include "state/reports.hpp"
 #include "state/reservation_rules.hpp"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "dbd/common/translate.hpp"
 #include "fmt/format.h"

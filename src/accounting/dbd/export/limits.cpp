@@ -1,5 +1,6 @@
 // dbd/export/limits.cpp — the limits and places of associations and QOS that slurmdbd has to change.
 #include <algorithm>
+#include <functional>
 #include "acct_wire/translate.hpp"
 #include "base/slurm_releases.hpp"
 #include "dbd/export/comparison.hpp"
