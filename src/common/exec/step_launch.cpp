@@ -252,6 +252,7 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("mpi_job_id", m.mpi_job_id, codec::since(8));
   ar("container", codec::present_u8(m.container), codec::since(9));
   ar("suspend_grace_s", m.suspend_grace_s, codec::since(9));
+  ar("het_job_id", m.het_job_id, codec::since(9));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

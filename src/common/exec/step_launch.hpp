@@ -232,6 +232,7 @@ struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there 
   std::uint32_t mpi_job_id = 0;  ///< for StepState
   std::optional<StepContainer> container;
   std::uint32_t suspend_grace_s = 2;  ///< MPI daemons stop their tasks on SIGTSTP before the rest is stopped
+  std::uint32_t het_job_id = 0;       ///< for StepState
 };
 
 void fields(codec::Archive& ar, TaskStream& m);

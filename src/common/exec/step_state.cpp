@@ -76,6 +76,7 @@ void fields(codec::Archive& ar, StepState& m) {
   ar("mpi_job_id", m.mpi_job_id, codec::since(8));
   ar("kills_gently", m.kills_gently, codec::since(9));
   ar("kill_is_success", m.kill_is_success, codec::since(9));
+  ar("het_job_id", m.het_job_id, codec::since(9));
 }
 
 void fields(codec::Archive& ar, StepReply& m) {

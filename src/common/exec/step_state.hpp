@@ -84,6 +84,7 @@ struct StepState {
   std::optional<StepProfile> profile;
   std::optional<CgroupPath> cgroup;
   std::uint32_t mpi_job_id = 0;  ///< the heterogeneous job to which its PMI messages are addressed; 0: its own job
+  std::uint32_t het_job_id = 0;  ///< its tasks' SLURM_JOB_ID, as srun sent it (not verified); 0: its own job
 
   StepKey mpi_key() const { return {.job_id = mpi_job_id != 0 ? mpi_job_id : key.job_id, .step_id = key.step_id}; }
 };

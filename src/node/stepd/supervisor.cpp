@@ -343,6 +343,7 @@ exec::StepState Supervisor::state() const {
   state.sluid = launch_.sluid;
   if (launch_.devices.sequence != 0) state.devices = launch_.devices;
   state.mpi_job_id = launch_.mpi_job_id;
+  state.het_job_id = launch_.het_job_id;
   if (launch_.cgroup) state.cgroup = launch_.cgroup->path;
   state.clients = clients_;
   state.launch_told = launch_told_;

@@ -213,6 +213,14 @@ class Silent(LostTest):
             pid = int(file.read())
         wait_for(lambda: not is_alive(pid), 20, "the end of the task")
 
+    @unittest.skipIf(REAL or REAL_NODES, "under slurmd srun waits on, and the step stays")
+    def test_a_killed_step_daemon_of_a_heterogeneous_component_ends_its_tasks(self):
+        """Their SLURM_JOB_ID is that of the first component."""
+        self.start("srun", "-wn1", "sh", "-c", RUN, ":", "-wn2", "sh", "-c", RUN)
+        _, step_daemon, task = self.begun(2)[1]
+        kill(step_daemon)
+        wait_for(lambda: not is_alive(task), 20, "the end of the task")
+
     def test_a_step_that_its_node_has_forgotten_is_told_to_srun(self):
         salloc = self.start("salloc", "-w", "n[1-2]", "sh", "-c", f"srun -l sh -c '{RUN}'; echo code $?")
         rows = self.begun(2)

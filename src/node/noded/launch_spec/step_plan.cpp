@@ -290,6 +290,7 @@ Result<exec::StepLaunch> plan_task_step(const VerifiedStep& step, const wire::La
   exec::StepLaunch plan;
   plan.key = step.key();
   plan.user = std::move(user);
+  if (order.het_job_id != kNoVal32) plan.het_job_id = order.het_job_id;
   plan.node_rank = place.node_rank;
   plan_common(plan, job_id, facts, settings, config, order.acctg_freq, order.profile);
   if (plan.profile) plan.profile->cpus_per_task = order.cpus_per_task;

@@ -120,9 +120,10 @@ io::Task<std::optional<std::uint32_t>> Reporter::ask_while_wanted(NodeJobPtr job
 
 io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   const NodeSetup& setup = node_.setup;
-  auto killing = io::on_slow_worker(node_.loop, [facts = setup.facts, step = state.key, uid = state.uid] {
-    return kill_orphans(facts, step, uid);
-  });
+  exec::StepKey step = state.key;
+  if (state.het_job_id != 0) step.job_id = state.het_job_id;
+  auto killing = io::on_slow_worker(
+      node_.loop, [facts = setup.facts, step, uid = state.uid] { return kill_orphans(facts, step, uid); });
   (void)co_await killing;
   remove_dead_sockets(setup.settings.spool_directory, setup.facts.node_name, state.key);
   for (int i = 0; i < kCgroupTries && !clear_cgroup_of(setup.facts, setup.settings.cgroup.mountpoint, state); ++i) {
