@@ -153,6 +153,9 @@ class Down(LostTest):
 class Silent(LostTest):
     """Daemons and supervisors are killed."""
 
+    # Only the backfill scheduler of slurmctld starts heterogeneous jobs.
+    extra = LostTest.extra + "SchedulerParameters=batch_sched_delay=0,bf_interval=1\n"
+
     def crash(self, node, row):
         """As when the machine loses its power."""
         for pid in (self.c.pid(node), *row[1:]):
