@@ -64,6 +64,10 @@ bool runs_anew(const JobTable& jobs, const exec::StepKey& step) {
   return job && job->steps.contains(step.step_id);
 }
 
+std::string state_file_path(const std::string& directory, std::uint32_t step_id) {
+  return directory + "/" + exec::step_file_name(step_id) + ".state";
+}
+
 }  // namespace
 
 io::Task<void> Launcher::find_running() {
@@ -168,12 +172,12 @@ void Launcher::give_up(const std::string& directory, const std::string& name) {
   job->facts.uid = state->uid;
   job->facts.gid = state->gid;
   // Script and socket of a supervisor that never began would be in the way of a slurmstepd that gets the next run.
-  if (access((directory + "/" + exec::step_file_name(kBatchStep) + ".state").c_str(), F_OK) != 0) remove_step_files(directory, kBatchStep);
+  if (access(state_file_path(directory, kBatchStep).c_str(), F_OK) != 0) remove_step_files(directory, kBatchStep);
   reporter_.never_started(std::move(job), directory, note);
 }
 
 io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_id) {
-  const std::string file = directory + "/" + exec::step_file_name(step_id) + ".state";
+  const std::string file = state_file_path(directory, step_id);
   auto state = read_state(file);
   for (int read = 1; !state && read < kStateReads; ++read) {
     auto pause = io::sleep(node_.loop, kStatePauseMs);
@@ -222,7 +226,7 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
 io::Task<void> Launcher::discard_step(std::uint32_t job_id, std::uint32_t step_id) {
   const std::string directory = step_directory(node_.setup.settings.spool_directory, job_id, step_id);
   // The state file is written before anything else is created.
-  if (const auto state = read_state(directory + "/" + exec::step_file_name(step_id) + ".state")) {
+  if (const auto state = read_state(state_file_path(directory, step_id))) {
     auto cleaning = reporter_.clean_up_after(*state);
     co_await cleaning;
     auto removing = reporter_.remove_pmix_files(*state);
