@@ -9,6 +9,7 @@
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/update_node.hpp"
 #include "wire/requeue_unstarted.hpp"
+#include "wire/show_current.hpp"
 
 namespace flurm::sim {
 namespace {
@@ -66,6 +67,7 @@ io::Task<bool> give_back(FaultyLaunch launch) {
   co_await draining;
   wire::JobReady query;
   query.step_id.job_id = launch.job;
+  query.show_flags = wire::kShowCurrent;
   bool is_refused = false, is_overridden = false, is_het = false;
   for (;;) {
     auto looking = ask(launch, REQUEST_JOB_INFO_SINGLE, query);

@@ -9,6 +9,8 @@
 #include "handlers/context/handlers.hpp"
 #include "handlers/federation/redirect.hpp"
 #include "replica/leader_proxy.hpp"
+#include "wire/msg/job_requests.hpp"
+#include "wire/show_current.hpp"
 #include "wire/sluids.hpp"
 
 namespace flurm::ctld {
@@ -178,6 +180,21 @@ void replace_sluids(Controller& c, Call& call) {
                        });
 }
 
+bool needs_current_state(const Call& call) {
+  const rpc::Request& request = call.request;
+  if (call.type == MsgType::REQUEST_JOB_INFO_SINGLE && request.is<wire::JobReady>())
+    return request.as<wire::JobReady>().show_flags & wire::kShowCurrent;
+  return request.is<wire::NodeInfoSingle>() && request.as<wire::NodeInfoSingle>().show_flags & wire::kShowCurrent;
+}
+
+/// A stale state cannot tell that a job does not exist, and clients take that error for the job's end.
+Answer read_stale_state(Controller& c, const Call& call, Read read) {
+  Answer answer = read(c, call);
+  const Answer unknown = rc_answer(call, Errc::invalid_job_id);
+  if (answer.type == unknown.type && answer.body == unknown.body) return rc_answer(call, Errc::controller_unreachable);
+  return answer;
+}
+
 }  // namespace
 
 std::vector<rpc::RequestFacts> request_facts() {
@@ -198,13 +215,16 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     co_return rc_answer(call, Errc::einval);
   }
   const Route& route = found->second;
+  bool is_stale = false;
   if (route.of != Of::process) {
     // Everything that was acknowledged, by whichever controller, is seen by what comes after.
     using enum LeaderProxy::Barrier;
     auto admitting =
         controller.leader_proxy().admit(route.read ? LeaderProxy::Access::read : LeaderProxy::Access::write);
     const LeaderProxy::Barrier barrier = co_await admitting;
-    const bool may_go_on = barrier == current || (barrier == stale && call.type != MsgType::REQUEST_PING) ||
+    is_stale = barrier == stale;
+    const bool may_go_on = barrier == current ||
+                           (is_stale && call.type != MsgType::REQUEST_PING && !needs_current_state(call)) ||
                            (barrier == failed && call.type == MsgType::REQUEST_COMPLETE_JOB_ALLOCATION);  // it retries
     if (!may_go_on && route.of == Of::node) co_return Answer::none();
     // Nothing has been done yet. After the first of these codes, Slurm's clients try the next controller.
@@ -225,6 +245,7 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     auto audited = handle_audited(controller, std::move(call), rule, route.read, route.write);
     co_return co_await audited;
   }
+  if (is_stale) co_return read_stale_state(controller, call, route.read);
   if (route.read) co_return route.read(controller, call);
   auto task = route.write(controller, std::move(call));
   co_return co_await task;

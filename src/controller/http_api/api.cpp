@@ -211,18 +211,23 @@ class Api::Routes {
   io::Task<http::Response> serve(const Route& route, Asked& asked) {
     if (route.kind != Kind::monitoring && !asked.process.serves) co_return not_ready();
     if (route.kind == Kind::events) co_return feed_.open(std::move(asked.viewer), std::move(asked.request));
+    bool is_stale = false;
     if (route.kind != Kind::monitoring) {
       using Proxy = ctld::LeaderProxy;
       auto admitting = controller_.leader_proxy().admit(Proxy::Access::read);
       const Proxy::Barrier barrier = co_await admitting;
-      if (barrier != Proxy::Barrier::current && barrier != Proxy::Barrier::stale) co_return not_ready();
+      is_stale = barrier == Proxy::Barrier::stale;
+      if (barrier != Proxy::Barrier::current && !is_stale) co_return not_ready();
     }
     asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
     if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();
     auto making = route.handle     ? route.handle(controller_, asked)
                   : route.question ? (questions_.*route.question)(asked)
                                    : on_worker(route.kind, route.make, asked);
-    co_return co_await making;
+    http::Response response = co_await making;
+    if (is_stale && response.status == 404)
+      co_return refusal(503, "not found, but the controllers have no quorum, and this one may have missed changes");
+    co_return response;
   }
 
   Worker& worker_for(Kind kind) {

@@ -184,6 +184,22 @@ class Staged(MigrationCase):
         site.run("scontrol", "delete", "reservation=late")
         self.finish(too_long)
 
+    def test_a_faulty_flurmnd_on_a_node_of_slurm_has_its_job_requeued(self):
+        site = self.begin(SENT_ON)
+        self.finish()
+        site.migrate("active", "--partitions", "debug")
+        self.lead_traffic(site.port, site.shadow_port)
+        site.exchange("n1", "flurmnd")
+        site.run("srun", "true")
+        spool = site.dir + "/spool/n1"
+        site.run("mount", "--bind", "-o", "ro", spool, spool)
+        self.addCleanup(site.run, "umount", "-l", spool)
+        job = site.submit("--no-requeue", "--wrap=true")
+        wait_for(lambda: "Cannot launch jobs" in site.run("sinfo", "-hnn1", "-o%E"), 60, "a drained node")
+        wait_for(lambda: "Restarts=1" in site.run("scontrol", "show", "job", job), 60, "the requeue")
+        self.wait(job, "PD")
+        wait_for(lambda: "Requeue=0" in site.run("scontrol", "show", "job", job), 60, "the job's own setting")
+
     def test_usage_adds_up_and_no_outage_is_recorded(self):
         # With limits, Slurm charges a job when it ends, and not only every PriorityCalcPeriod.
         site = self.begin("PriorityType=priority/multifactor\nPriorityDecayHalfLife=0\nPriorityUsageResetPeriod=NONE\n"

@@ -2,17 +2,21 @@
 #include "noded/reporting/controller_client.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/log.hpp"
 #include "base/slurm_releases.hpp"
+#include "io/await.hpp"
 #include "model/job_state.hpp"
 #include "noded/reporting/rpc_peers.hpp"
 #include "rpc/pending_call.hpp"
+#include "wire/msg/cluster.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/node_info.hpp"
 #include "wire/msg/node_registration.hpp"
 #include "wire/msg/return_code.hpp"
+#include "wire/show_current.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -34,13 +38,13 @@ bool is_standby(const rpc::Response& answer) {
 Outgoing node_query(const std::string& node_name) {
   wire::NodeInfoSingle query;
   query.node_name = node_name;
-  query.show_flags = wire::show_all | wire::show_local;
+  query.show_flags = wire::show_all | wire::show_local | wire::kShowCurrent;
   return Outgoing::of(wire::MsgType::REQUEST_NODE_INFO_SINGLE, std::move(query));
 }
 
-NodeStatus status_in(const rpc::Response& answer, const std::string& node_name, std::uint16_t protocol) {
+NodeStatus status_in(const rpc::Response& answer, const std::string& node_name) {
   NodeStatus status;
-  status.protocol = protocol;
+  status.protocol = answer.version();
   if (!answer.is<wire::NodeInfoArray>()) return status;
   for (const wire::NodeInfo& node : answer.as<wire::NodeInfoArray>().node_array) {
     if (node.name != node_name) continue;
@@ -80,6 +84,7 @@ ControllerClient::ControllerClient(rpc::Client& client, const conf::Config& conf
 void ControllerClient::reset(const conf::Config& config, std::uint32_t slurm_user_id) {
   controllers_ = controller_addresses(config);
   current_ = 0;
+  cluster_name_ = config.cluster_name;
   slurm_user_id_ = slurm_user_id;
   timeout_ms_ = std::uint64_t{config.msg_timeout} * 1000;
 }
@@ -115,6 +120,27 @@ io::Task<Result<rpc::Response>> ControllerClient::call_watched(rpc::Address to, 
     restart();
   }
   co_return answer;
+}
+
+/// During a migration, flurmctld redirects requests about Slurm's jobs and nodes to slurmctld.
+io::Task<Result<rpc::Response>> ControllerClient::follow_redirect(rpc::Response response, const Outgoing& message) {
+  if (!response.is<wire::Reroute>()) co_return response;
+  const std::optional<wire::ClusterRec>& target = response.as<wire::Reroute>().working_cluster_rec;
+  if (!target || target->name != cluster_name_) co_return response;
+  const rpc::Address address{target->control_host, static_cast<std::uint16_t>(target->control_port)};
+  const std::uint16_t newest = std::min(response.version(), redirect_version_);
+  for (const std::uint16_t version : wire::kVersions | std::views::reverse) {
+    if (version > newest) continue;
+    auto calling = client_.call(address, message.type, message.body(version), version, options());
+    Result<rpc::Response> answer = co_await calling;
+    if (may_be_the_version(answer)) continue;
+    if (!answer) co_return answer;
+    if (is_standby(*answer)) co_return fail(Errc::in_standby_mode, "{}", address.text());
+    if (version < newest) redirect_version_ = version;
+    co_return answer;
+  }
+  redirect_version_ = wire::kNewestVersion;
+  co_return fail(Errc::communications_receive, "{} did not respond in any protocol version", address.text());
 }
 
 void ControllerClient::look_for_stalls() {
@@ -181,7 +207,10 @@ io::Task<Result<rpc::Response>> ControllerClient::call(Outgoing message) {
       auto answer = co_await calling;
       const bool not_understood = may_be_the_version(answer);
       version_known_ = answer && !not_understood;
-      if (version_known_ && !is_standby(*answer)) co_return std::move(*answer);
+      if (version_known_ && !is_standby(*answer)) {
+        auto following = follow_redirect(std::move(*answer), message);
+        co_return co_await following;
+      }
       last = answer ? Error{static_cast<Errc>(answer->as<wire::ReturnCode>().return_code), controller.text()}
                     : answer.error();
       if (!answer && !not_understood && versions > 0) version_at_ = first_version;  // it closed because it was ending
@@ -207,10 +236,14 @@ io::Task<Result<std::uint32_t>> ControllerClient::ask(Outgoing message) {
 io::Task<Result<std::optional<JobRun>>> ControllerClient::job_run(std::uint32_t job_id) {
   wire::JobReady question;
   question.step_id.job_id = JobId{job_id};
+  question.show_flags = wire::kShowCurrent;
   auto calling = call(Outgoing::of(wire::MsgType::REQUEST_JOB_INFO_SINGLE, std::move(question)));
   auto answer = co_await calling;
   if (!answer) co_return std::unexpected(answer.error());
-  if (!answer->is<wire::JobInfoArray>()) co_return std::nullopt;
+  if (answer->is<wire::ReturnCode>() &&
+      static_cast<Errc>(answer->as<wire::ReturnCode>().return_code) == Errc::invalid_job_id)
+    co_return std::nullopt;
+  if (!answer->is<wire::JobInfoArray>()) co_return fail(Errc::unexpected_msg, "no record of job {}", job_id);
   for (const wire::JobInfo& job : answer->as<wire::JobInfoArray>().job_array) {
     if (job.step_id.job_id.v != job_id) continue;
     const auto state = model::JobState::from_number(job.job_state);
@@ -227,7 +260,7 @@ io::Task<Result<NodeStatus>> ControllerClient::node_status(std::string node_name
   auto calling = call(node_query(node_name));
   const auto answer = co_await calling;
   if (!answer) co_return std::unexpected(answer.error());
-  co_return status_in(*answer, node_name, version());
+  co_return status_in(*answer, node_name);
 }
 
 /// flurmctld shows the release of whoever asks, so a real version is one that stays the same in an older protocol.
@@ -238,10 +271,10 @@ io::Task<Result<NodeStatus>> ControllerClient::node_status_with_version(std::str
     co_return status;
   const std::uint16_t older = *std::prev(std::ranges::find(wire::kVersions, status->protocol));
   const Outgoing query = node_query(node_name);
-  auto calling = client_.call(controllers_[current_], query.type, query.body(older), older, options());
-  const Result<rpc::Response> answer = co_await calling;
-  if (!answer) co_return std::unexpected(answer.error());
-  const NodeStatus again = status_in(*answer, node_name, older);
+  FLURM_AWAIT(rpc::Response first,
+              client_.call(controllers_[current_], query.type, query.body(older), older, options()));
+  FLURM_AWAIT(const rpc::Response answer, follow_redirect(std::move(first), query));
+  const NodeStatus again = status_in(answer, node_name);
   if (!again.is_known) co_return fail(Errc::unexpected_msg, "the controller no longer lists {}", node_name);
   if (again.version != status->version) status->version = "flurm";
   co_return status;

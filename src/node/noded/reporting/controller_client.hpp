@@ -44,6 +44,7 @@ class ControllerClient final : public Controllers {
   rpc::CallOptions options() const;
   io::Task<Result<void>> send(rpc::Address to, Outgoing message);
   io::Task<Result<rpc::Response>> call_watched(rpc::Address to, const Outgoing& message, std::uint16_t version);
+  io::Task<Result<rpc::Response>> follow_redirect(rpc::Response response, const Outgoing& message);
   void look_for_stalls();
   io::Task<void> check_stalled(rpc::Address stalled);
   io::Task<bool> serves(rpc::Address controller, std::uint64_t timeout_ms);
@@ -66,6 +67,8 @@ class ControllerClient final : public Controllers {
   std::vector<std::uint16_t> versions_;  ///< in the order in which they are tried
   std::size_t version_at_ = 0;
   bool version_known_ = false;  ///< the last call was answered in it
+  std::uint16_t redirect_version_ = wire::kNewestVersion;  ///< the newest that the target of redirects may accept
+  std::string cluster_name_;
   std::uint32_t slurm_user_id_ = 0;
   std::uint64_t timeout_ms_ = 10'000;
   std::map<std::string, Watch> watches_;  ///< by address
