@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from harness import cluster
-from harness.cluster import Cluster, ClusterTest, main, wait_for
+from harness.cluster import Cluster, ClusterTest, kill, main, wait_for
 
 USER = "nobody"
 PROGRAMS = ("sh", "cat", "id", "ls", "sleep", "env", "echo")
@@ -119,6 +119,19 @@ class AtOnce(ClusterTest):
         self.c.wait_text("long", "begun")
         self.c.run("scancel", job)
         self.c.wait_end(job)
+        self.wait_nothing_left()
+
+    def test_step_daemon_dies_while_flurmnd_is_down(self):
+        job = self.c.submit("--container=" + self.c.bundle, "--no-requeue", "-o", "orphan",
+                            script="echo begun; sleep 300", user=USER)
+        self.c.wait_text("orphan", "begun")
+        daemon = self.c.pid("n1")
+        children = subprocess.run(["pgrep", "-P", str(daemon)], capture_output=True, text=True).stdout.split()
+        for pid in (daemon, *map(int, children)):
+            kill(pid)
+        self.assertEqual(self.c.local("up").returncode, 0)
+        self.c.wait_end(job)
+        self.assertIn(f"noded.step_without_supervisor job_id={job} ", self.c.log("n1"))
         self.wait_nothing_left()
 
     def test_bundle_that_is_none(self):

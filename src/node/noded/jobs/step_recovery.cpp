@@ -220,6 +220,7 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
     if (job->steps.empty()) node_.jobs.erase(job);
     co_return;
   }
+  if (node_.setup.settings.oci) io::spawn(remove_container(node_, state->key, state->uid, state->gid));
   reporter_.step_found_dead(job, std::move(*state), directory);
 }
 
