@@ -226,7 +226,7 @@ class Api::Routes {
                                    : on_worker(route.kind, route.make, asked);
     http::Response response = co_await making;
     if (is_stale && response.status == 404)
-      co_return refusal(503, "not found, but the controllers have no quorum, and this one may have missed changes");
+      co_return refusal(503, "not found in this controller's state, which may be out of date: there is no quorum");
     co_return response;
   }
 
