@@ -96,6 +96,7 @@ def check_task(job, runs, rows, task):
     harmed = [f for run in runs for f in during(run.start - 15, run.last + 1, run.node, slack=20)]
     # As in Slurm, the end time of a job that fails while it is suspended is that of the suspension.
     last = max([end, *(call.end for call in job.ops["resume"])]) if state == "FAILED" else end
+    last += 1  # sacct truncates to seconds
     harmed += [
         f for each in rows for node in expand(each.nodelist) for f in during(job.submitted.start, last, node, slack=20)
     ]
