@@ -86,6 +86,13 @@ class Spool(FaultTest):
         c.run("fallocate", "-l", "900k", c.spool + "/filler0")
         self.assert_jobs_move("is full")
 
+    def test_full_only_until_it_is_checked(self):
+        c = self.site()
+        (c.own / "full_once").touch()
+        job = c.submit("--no-requeue", script="echo $SLURMD_NODENAME >>ran")
+        self.assertEqual(c.wait_end(job, 60)["JobState"], "COMPLETED")
+        self.assertEqual((c.words("ran"), (c.own / "full_once").exists()), (["n1"], False))
+
     def test_read_only(self):
         c = self.site()
         self.assert_takes_itself_out("Read-only file system",

@@ -1,9 +1,10 @@
-// faulty_host.c — for LD_PRELOAD: a wrong clock, and a host that is out of processes; see harness/faulty_node.py.
+// faulty_host.c — for LD_PRELOAD: a wrong clock, no processes, a briefly full spool; see harness/faulty_node.py.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <pthread.h>
 #include <spawn.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <time.h>
@@ -42,4 +43,10 @@ int posix_spawn(pid_t* pid, const char* path, const posix_spawn_file_actions_t* 
 
 int pthread_create(pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*), void* argument) {
   return is_out_of_processes() ? EAGAIN : NEXT(pthread_create)(thread, attributes, run, argument);
+}
+
+int mkdirat(int directory, const char* name, mode_t mode) {
+  if (strncmp(name, "job", 3) != 0 || unlink(FAULTS "/full_once") != 0) return NEXT(mkdirat)(directory, name, mode);
+  errno = ENOSPC;
+  return -1;
 }

@@ -211,6 +211,11 @@ io::Task<void> Launcher::run_batch(Launcher& self, NodeJobPtr job, wire::BatchJo
   auto comparing = self.reporter_.faults().diagnose_clock(order.cred.ctime);
   std::string fault = co_await comparing;
   Errc rc = !fault.empty() ? Errc::node_credential_expired : is_recorded ? Errc::success : Errc::node_create_batch_dir;
+  if (rc == Errc::node_create_batch_dir) {  // the spool may have recovered, and then the job would get the blame
+    auto diagnosing = self.reporter_.faults().diagnose();
+    fault = co_await diagnosing;
+    if (fault.empty() && self.note_order(*job, order)) rc = Errc::success;
+  }
   if (const std::string problem = self.gpu_problem(order.cred); rc == Errc::success && !problem.empty()) {
     rc = Errc::node_setup_environment;
     fault = passing_fault(problem);
