@@ -78,11 +78,20 @@ def check_srun(job, mine, records):
         find("ANOMALY", "srun hung for 240 s",
              f"{job.tag} {[row.state for row in records]} {context(sent.start, sent.start + 30)}")
     elif sent.rc == 0 and not (mine and all(run.ended for run in mine) and job.exit == 0):
-        find("ANOMALY", "srun succeeded, but its tasks did not", f"{job.tag} {context(sent.start, sent.end)}")
+        # srun 22.05 exits with 0 after this message, also with Slurm's daemons.
+        find("expected" if "Node failure on" in sent.err else "ANOMALY", "srun succeeded, but its tasks did not",
+             f"{job.tag} {sent.err!r} {context(sent.start, sent.end)}")
     elif sent.rc == 0 and [row.state for row in records] != ["COMPLETED"]:
         find("expected" if any(during(sent.start, sent.end, run.node, slack=20) for run in mine) else "ANOMALY",
              "srun succeeded, but sacct differs",
              f"{job.tag} {[(r.jobid, r.state) for r in records]} {context(sent.start, sent.end)}")
+
+
+def was_cancelled_while_starting(job, rows):
+    """As in Slurm, the origin cancels its pending job until it learns of the start, and the sibling cancels the run."""
+    return (job.ops["scancel"] and len(rows) == 2 and rows[0].cluster != rows[1].cluster and
+            all(row.state.startswith("CANCELLED") for row in rows) and
+            sum(row.nodelist == "None assigned" for row in rows) == 1)
 
 
 def check_task(job, runs, rows, task):
@@ -103,7 +112,7 @@ def check_task(job, runs, rows, task):
     told = f"{name}: {states} {row.exitcode}; {[describe(run) for run in runs]} "
     told += context(runs[-1].last if runs else end)
     if len(final) > 1 and not job.ops["requeue"]:
-        find("ANOMALY", "sacct has a job twice", told)
+        find("expected" if was_cancelled_while_starting(job, final) else "ANOMALY", "sacct has a job twice", told)
     if set(states) & {"PENDING", "RUNNING", "COMPLETING"} or state == "REQUEUED":
         return find("ANOMALY", "sacct has an unfinished record", told)
     for before, after in zip(runs, runs[1:]):
