@@ -1,6 +1,6 @@
 # FLURM: a workload manager that replaces Slurm's daemons and keeps Slurm's tools.
 cmake_minimum_required(VERSION 3.25)
-project(flurm VERSION 0.4.0 LANGUAGES C CXX)
+project(flurm VERSION 0.5.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(compiler)

@@ -22,7 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIRST_RELEASE = "cdc7535a5c2b301088d2825e253cc047128ff91c"
-LAST_RELEASE = "e53848dcfd5d5fcb27016e58322e972f6a277ce9"
+LAST_RELEASE = "58c6bc9e1ec208c71cd975e24156734238dcbbca"
 BEFORE_GROUPS = "6ac2109e80eb8eb281ed473b20984f382df10dd9"  # the last release with the flat layout of src/
 NOT_HERE = 77
 # A seventh of the usual number of steps for each function: with all of them one file can take 40 s.

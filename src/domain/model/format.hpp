@@ -12,5 +12,7 @@ namespace flurm::model {
 inline constexpr std::uint16_t kOldestFormat = 9;
 /// Only of the log's first entries.
 inline constexpr std::uint16_t kFormatOfFirstEntries = 2;
+/// The format of 0.5.0.
+inline constexpr std::uint16_t kSafeDefaults = 22;
 
 }  // namespace flurm::model

@@ -88,7 +88,7 @@ struct ReleasedCommands {
   std::size_t count;
   std::uint16_t format;
 };
-constexpr ReleasedCommands kLastRelease{.count = 64, .format = 15};  // 0.3.0
+constexpr ReleasedCommands kLastRelease{.count = 71, .format = 21};  // 0.4.0
 
 TEST(CommandTable, lists_every_command_with_its_number_and_first_format) {
   std::string listed = "\n";

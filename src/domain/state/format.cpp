@@ -13,7 +13,7 @@
 namespace flurm::state {
 namespace {
 
-constexpr std::uint16_t kNewest = 21;
+constexpr std::uint16_t kNewest = 22;
 
 // Some programs of the tests are built as if they were the next release, with a format more in which drains are new
 // (src/programs/programs.cmake).
