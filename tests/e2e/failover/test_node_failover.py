@@ -44,14 +44,19 @@ class NodeFailover(unittest.TestCase):
         kill(self.c.pid("ctl1"))
         self.finish_job()
 
-    def test_drops_requests(self):
+    def free_the_port(self):
+        """The controller's watchdog has the listening socket too, and exits a moment later."""
         kill(self.c.pid("ctl1"))
+        wait_for(lambda: not self.c.run("ss", "-Hltn", "src", "{}:{}".format(*self.address)), 20, "a free port")
+
+    def test_drops_requests(self):
+        self.free_the_port()
         with socket.create_server(self.address):
             self.finish_job()
 
     def test_cut_off(self):
         """The kernel ignores connection attempts once the backlog is full."""
-        kill(self.c.pid("ctl1"))
+        self.free_the_port()
         with socket.create_server(self.address, backlog=0), contextlib.ExitStack() as stack:
             with contextlib.suppress(TimeoutError):
                 for _ in range(10):
