@@ -1,5 +1,5 @@
-"""Rolling upgrades of a whole cluster from 0.2.0 and 0.3.0, which are built from this checkout's history, while
-clients never stop."""
+"""Rolling upgrades of a whole cluster from 0.4.0, which is built from this checkout's history, while clients never
+stop."""
 
 import os
 import pathlib
@@ -76,10 +76,9 @@ class LongSteps:
         self.test.assertCountEqual(self.lines("pmix"), ["0 met", "1 met", "0 received 1", "1 received 0"], self.name)
 
 
-class RollingUpgrade:
-    """A subclass names the release's commit, its state format and its programs."""
-
-    programs = ("flurm", "flurmctld", "flurmdbd", "flurmnd", "flurmstepd")
+class RollingUpgrade(unittest.TestCase):
+    commit, format = "58c6bc9e", 21
+    programs = ("flurm", "flurmctld", "flurmdbd", "flurmnd", "flurmstepd", "flurmpmix", "flurmdev", "flurmcred")
 
     def setUp(self):
         released = os.path.dirname(tool("build-release", self.commit, *self.programs))
@@ -91,6 +90,7 @@ class RollingUpgrade:
         self.old_controller = shutil.copy(released + "/flurmctld", c.folder)
         c.up()
         wait_for(lambda: c.page("versions")["format"] == self.format, 20, "the release's format")
+        c.run("sh", "-c", f"cc -o pmix_fences {PROGRAMS}/pmix_fences.c $(pkg-config --cflags --libs pmix)")
 
     def install(self):
         """As a package manager does."""
@@ -115,25 +115,21 @@ class RollingUpgrade:
     def wait_for_new_format(self):
         wait_for(lambda: self.c.page("versions")["format"] > self.format, 20, "the new format")
 
-    def start_steps(self, job, name):
-        """Returns steps that must survive the rest of the upgrade."""
-        return []
-
     def test_no_command_fails_and_no_job_is_lost(self):
         c = self.c
         new, old = c.bin + "/flurmctld", self.old_controller
         spanning = c.submit("-N2", "--mem=1", "-o", "spanning", script=(
             "srun sh -c 'echo before; until [ -e go ]; do sleep 0.5; done' && srun echo after"))
         c.wait_text("spanning", "before\nbefore\n")
-        steps = self.start_steps(spanning, "released")
+        steps = [LongSteps(self, spanning, "released")]
 
         with Load(c, c.work + "/begun", c.addresses()) as load:
             load.work(300)
             self.install()  # from here on, old node daemons start new step daemons
             load.work()
-            steps += self.start_steps(spanning, "installed")
+            steps.append(LongSteps(self, spanning, "installed"))
             self.upgrade_node("n1")
-            steps += self.start_steps(spanning, "mixed")
+            steps.append(LongSteps(self, spanning, "mixed"))
             # One step back, and each release as the leader of each mixture.
             for name, program in (("ctl1", new), ("ctl1", old), ("ctl1", new), ("ctl2", new)):
                 c.flurm("upgrade", program, "--controller", name)
@@ -167,22 +163,6 @@ class RollingUpgrade:
         for name in CONTROLLERS:
             self.assertNotIn("states_differ", c.log(name))
 
-
-class From020(RollingUpgrade, unittest.TestCase):
-    commit, format = "6ac2109", 14
-
-
-class From030(RollingUpgrade, unittest.TestCase):
-    commit, format = "e53848d", 15
-    programs = (*RollingUpgrade.programs, "flurmpmix")
-
-    def setUp(self):
-        super().setUp()
-        self.c.run("sh", "-c", f"cc -o pmix_fences {PROGRAMS}/pmix_fences.c $(pkg-config --cflags --libs pmix)")
-
-    def start_steps(self, job, name):
-        return [LongSteps(self, job, name)]
-
     def test_the_released_node_daemon_works_with_the_new_programs(self):
         c = self.c
         self.install()
@@ -195,24 +175,13 @@ class From030(RollingUpgrade, unittest.TestCase):
         c.run("touch", "go")
         self.assertEqual(c.wait_end(job)["JobState"], "COMPLETED")
 
-    def test_the_released_tool_upgrades_and_only_sessions_with_a_name_stay(self):
-        c, nameless = self.c, self.c.session("daemon")
-
-        def accepted(session):
-            def status(controller):
-                with c.open("/api/limits", session, controller=controller) as response:
-                    return response.status
-            return [status(controller) == 200 for controller in (1, 2, 3)]
-
-        self.assertIn(BIN + "/flurmctld", c.flurm("upgrade", BIN + "/flurmctld", "--controller", "ctl1"))
-        named = c.session("daemon")
-        self.assertEqual((accepted(nameless), accepted(named)), ([False, True, True], [True] * 3))
-        c.flurm("upgrade", BIN + "/flurmctld")
+    def test_the_released_tool_upgrades_and_sessions_stay(self):
+        c, session = self.c, self.c.session("daemon")
+        self.assertIn(BIN + "/flurmctld", c.flurm("upgrade", BIN + "/flurmctld"))
         self.wait_for_new_format()
-        self.assertEqual((accepted(nameless), accepted(named)), ([False] * 3, [True] * 3))
-        self.install()
-        c.flurm("web", "--sign-out", "--user", "daemon")
-        self.assertEqual(accepted(named), [False] * 3)
+        for controller in (1, 2, 3):
+            with c.open("/api/limits", session, controller=controller) as response:
+                self.assertEqual(response.status, 200)
 
 
 if __name__ == "__main__":
