@@ -207,7 +207,7 @@ bool log_open(std::string_view program, const std::string& file, Level level, Lo
   sink_file = file;
   sink_copy = copy;
   sink_is_syslog = false;
-  sink_on_stderr = file.empty() || copy == LogCopy::standard_error;
+  sink_on_stderr = file.empty();
   current_level = level;
   return true;
 }
