@@ -119,6 +119,7 @@ void cluster_commands(CLI::App& app, int& status) {
   order("transfer-leadership", "make NAME the leader (default: the most up-to-date follower)", true);
   order("force-election", "elect a new leader", false);
   order("reset-time", "move the cluster's time back to the present, after a wrong clock has put it ahead", false);
+  order("accept-state", "let a state that nodes contradict overrule them; terminates the jobs that it lacks", false);
 
   auto* trace = cluster->add_subcommand("trace", "log all consensus events and messages, regardless of the log level");
   trace->add_option("STATE", name, "on or off")->required()->check(CLI::IsMember({"on", "off"}));

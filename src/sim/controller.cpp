@@ -30,7 +30,7 @@ std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vect
   std::string out = "ClusterName=" + cluster +
                     "\nSlurmUser=root\nAuthType=auth/munge\nMessageTimeout=10\n"
                     "ReturnToService=2\nMinJobAge=100000\nSelectType=select/cons_tres\nSelectTypeParameters=CR_CPU\n";
-  out += fmt::format("GresTypes={}\n", model::test::kGresTypes);
+  out += fmt::format("GresTypes={}\nStateSaveLocation=/shared/{}\n", model::test::kGresTypes, cluster);
   for (const Machine* machine : controllers)
     out += fmt::format("SlurmctldHost={}({})\n", machine->name, machine->address);
   for (const Machine* machine : nodes)
@@ -56,7 +56,6 @@ void Controller::start() {
     setup.flurm_conf.ra_data_dir = "/sim/" + machine_.name;
     setup.flurm_conf.raft_snapshot_interval = snapshot_interval_;
     setup.flurm_conf.backfill.shortest_first = World::the().backfills_shortest_first;
-    setup.shares_files = false;
     setup.log.segment_bytes = 32 << 10;
     setup.log.snapshot_trailing = snapshot_interval_ / 4;
     setup.log.snapshot_piece_bytes = 16 << 10;
@@ -74,12 +73,15 @@ void Controller::start() {
       if (result) return;
       // As `flurm cluster rebuild` does it.
       if (machine_.disk.rotten && result.error().code == Errc::corrupt) return World::the().give_disk(machine_);
+      // The administrator moves it aside, as the message says.
+      if (machine_.disk.is_foreign && result.error().text.contains("from another cluster"))
+        return World::the().give_disk(machine_);
       // Whoever cannot write when it starts says so and ends; it is started again.
       if (machine_.disk.may_fail && result.error().code != Errc::corrupt) return;
       if (!may_be_removed_ || result.error().code == Errc::corrupt) failure_ = result.error();
     };
     core_ = new ctld::Core(*loop, std::move(setup), ended);
-    if (Result<void> opened = core_->open(); !opened) return ended(std::move(opened));
+    if (Result<void> opened = core_->open(true); !opened) return ended(std::move(opened));
     io::spawn(start_core(*core_, [ended](Error error) { ended(std::unexpected(std::move(error))); }));
   });
 }

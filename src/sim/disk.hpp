@@ -13,6 +13,7 @@ struct Disk {
   bool may_fail = false;            ///< it was full, or was told to fail
   bool is_broken = false;            ///< every write fails
   std::uint64_t hangs_until_us = 0;  ///< no write completes before
+  bool is_foreign = false;           ///< it has another cluster's log, and the controller has not said so yet
   bool rotten = false;              ///< a bit has flipped, and the controller has not said so yet
 };
 

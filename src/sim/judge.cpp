@@ -51,6 +51,8 @@ std::string Judge::look_at(const Controller& controller) {
   const replog::Position position = log.position();
   const std::string& name = controller.machine().name;
   if (controller.machine().disk.rotten && position.stored != 0) return name + " has opened a log in which a bit flipped";
+  if (controller.machine().disk.is_foreign && log.leader() != 0) return name + " has joined with another cluster's log";
+  if (controller.core().replica().lineage().is_contradicted()) return name + " takes the right state for outdated";
   if (log.leads()) {
     const auto [it, fresh] = leaders_.try_emplace(position.term, name);
     if (it->second != name) return fmt::format("{} and {} both lead in term {}", it->second, name, position.term);

@@ -11,6 +11,7 @@
 #include "model/testing/devices.hpp"
 #include "sim/faulty_launch.hpp"
 #include "sim/requester.hpp"
+#include "wire/cluster_stamp.hpp"
 #include "wire/msg/batch_job_launch.hpp"
 #include "wire/msg/gres.hpp"
 #include "wire/msg/job_complete.hpp"
@@ -76,6 +77,10 @@ void Node::power_on() {
   });
 }
 
+bool Node::has_running_job() const {
+  return std::ranges::any_of(jobs_, [](const auto& each) { return !each.second.ended && each.second.is_recorded; });
+}
+
 std::uint32_t Node::cpus_in_use() const {
   std::uint32_t sum = 0;
   for (const auto& [id, job] : jobs_) sum += job.ended ? 0 : job.cpus;
@@ -125,6 +130,7 @@ io::Task<> Node::register_here() {
   status.gres_info = codec::pack(gres, kVersion);
   status.flags = wire::slurmd_reg_flag_resp;
   status.version = "flurm-sim";
+  status.dynamic_feature = stamp_.text();
   for (const auto& [id, job] : jobs_)
     if (!job.reported || !job.ending) {
       status.step_id.push_back(batch_step(id));
@@ -136,6 +142,12 @@ io::Task<> Node::register_here() {
 }
 
 io::Task<rpc::Reply> Node::handle(rpc::Request request) {
+  if (request.type() == wire::kClusterStamp) {
+    const std::string before = stamp_.text();
+    rpc::Reply reply = stamp_.respond(request, has_jobs());
+    if (stamp_.text() != before) stamped_at_ = World::the().now();
+    co_return reply;
+  }
   Errc code = Errc::success;
   switch (request.type()) {
     case MsgType::REQUEST_BATCH_JOB_LAUNCH:

@@ -10,6 +10,7 @@
 #include "auth/munge.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
+#include "noded/context/cluster_stamp.hpp"
 #include "noded/context/ended_jobs.hpp"
 #include "rpc/client.hpp"
 #include "rpc/server.hpp"
@@ -51,6 +52,15 @@ class Node {
   /// While it is full, each launch fails, and the node drains itself.
   void set_spool_full(bool is_full) { has_full_spool_ = is_full; }
   bool running() const { return process_ && process_->alive; }
+  bool has_jobs() const { return !jobs_.empty(); }
+  bool has_running_job() const;
+  const noded::ClusterStamp& stamp() const { return stamp_; }
+  /// When a controller last replaced it.
+  Micros stamped_at() const { return stamped_at_; }
+  void set_stamp(const std::string& text) {
+    stamp_.replace(text);
+    stamped_at_ = 0;
+  }
   const std::string& name() const { return machine_.name; }
 
  private:
@@ -91,6 +101,8 @@ class Node {
   Daemon* daemon_ = nullptr;
   std::map<std::uint32_t, Job> jobs_;    // on the node's disk: they outlive the daemon
   noded::EndedJobs ended_{"", TimeS{}};  // as flurmnd's own
+  noded::ClusterStamp stamp_{""};
+  Micros stamped_at_ = 0;
   bool registering_ = false, is_on_ = true, has_full_spool_ = false;
   std::uint64_t power_offs_ = 0;
   TimeS boot_time_{1};

@@ -11,6 +11,7 @@
 #include "fmt/format.h"
 #include "sim/client.hpp"
 #include "sim/controller.hpp"
+#include "sim/data_loss.hpp"
 #include "sim/judge.hpp"
 #include "sim/node.hpp"
 #include "sim/partial_failure.hpp"
@@ -39,6 +40,7 @@ class Scenario {
     world_.latency_max = kFastNetwork;
     if (!(founders_ == 1 ? survive_wrong_clock() : survive_partial_failure())) return outcome();
     for (auto& client : clients_) client->rest();
+    if (!survive_wrong_state()) return outcome();
     // Whoever waits longest: a launch that a dead node did not answer, an epilog whose report was lost.
     for (const Micros patience = world_.now() + 400 * kSecond; world_.now() < patience && judge_.unfinished() > 0;)
       if (!pass(world_.now() + kSecond)) return outcome();
@@ -57,7 +59,7 @@ class Scenario {
   void build() {
     Random& random = world_.random();
     const std::uint64_t dice = random.between(0, 9);
-    const std::size_t members = dice == 0 ? 1 : dice == 1 ? 5 : 3;
+    const std::size_t members = dice == 0 ? 1 : dice == 1 ? 5 : dice <= 3 ? 2 : 3;
     std::vector<Machine*> controllers, spares, nodes;
     std::vector<std::string> names;
     for (std::size_t i = 0; i < members; ++i) {
@@ -66,7 +68,7 @@ class Scenario {
       controllers.back()->clock_offset_us = static_cast<std::int64_t>(random.between(0, 4 * kSecond)) - 2'000'000;
     }
     // Some that are no members yet, and may be added.
-    const std::size_t spare = members > 1 && random.chance(0.4) ? 2 : 0;
+    const std::size_t spare = members > 2 && random.chance(0.4) ? 2 : 0;
     for (std::size_t i = members; i < members + spare; ++i) {
       spares.push_back(&world_.add_machine(fmt::format("ctl{}", i + 1)));
       names.push_back(spares.back()->name);
@@ -85,7 +87,7 @@ class Scenario {
       with.push_back(machine);
       controllers_.push_back(std::make_unique<Controller>(*machine, slurm_conf(with, nodes), snapshots));
     }
-    const bool changes_releases = random.chance(0.25);
+    const bool changes_releases = members != 2 && random.chance(0.25);
     if (changes_releases)
       for (auto& controller : controllers_) controller->change_releases();
     for (Machine* machine : nodes) nodes_.push_back(std::make_unique<Node>(*machine, names, ledger_));
@@ -93,11 +95,12 @@ class Scenario {
       clients_.push_back(std::make_unique<Client>(world_.add_machine(fmt::format("user{}", i + 1)), names, promises_,
                                                   [this] { return has_quorum(); }));
     clients_.front()->try_in_order();
+    data_loss_.emplace(std::span(controllers_).first(founders_), nodes_);
     workload_.emplace(names, nodes_, judge_, ledger_, promises_, SiteSettings::random(changes_releases), trace_);
     world_.on_event([this] {
       follow_disks();
       if (!judge_.leader()) leaderless_at_ = world_.now();
-      if (broken_.empty()) broken_ = judge_.look();
+      if (broken_.empty() && !has_wrong_state_) broken_ = judge_.look();
     });
     for (std::size_t i = 0; i < founders_; ++i)
       later(random.between(0, 2000), [this, i] { controllers_[i]->start(); });
@@ -154,6 +157,23 @@ class Scenario {
     if (!pass(world_.now() + kSecond)) return false;
     if (judge_.state()->now > io::now() + 1) broken_ = "the cluster's time is still ahead";
     return broken_.empty();
+  }
+
+  /// Whatever the wrong state kills, erases or starts again shows when the right one is back.
+  bool survive_wrong_state() {
+    if (controllers_.size() != founders_ || !world_.random().chance(0.4)) return true;
+    if (!pass(world_.now() + kSecond)) return false;  // for the clients' last requests
+    const std::string what = data_loss_->replace_all();
+    if (what.empty()) return true;
+    say(what);
+    disturb(20'000);
+    has_wrong_state_ = true;
+    if (!pass(world_.now() + 6 * kSecond)) return false;
+    if (broken_ = data_loss_->check_replaced(); !broken_.empty()) return false;
+    say("the right disks are back");
+    data_loss_->put_back();
+    has_wrong_state_ = false;
+    return true;
   }
 
   /// A service manager would.
@@ -277,6 +297,25 @@ class Scenario {
     later(for_ms, [this, &victim] { start_again(victim); });
   }
 
+  void lose_data(std::uint64_t for_ms) {
+    Random& random = world_.random();
+    data_loss_->take_images();
+    if (const std::string what = random.chance(0.2) ? data_loss_->hit_node(*nodes_[0]) : ""; !what.empty()) say(what);
+    if (founders_ == 2 && random.chance(0.15)) {
+      say(fmt::format("the file server hangs for {} ms", 2 * for_ms));
+      world_.file_server_hangs_until = std::max(world_.file_server_hangs_until, world_.now() + 2 * for_ms * kMilli);
+      disturb(2 * for_ms);
+    }
+    // A copy is out of date for a while after the file server has hung.
+    const bool has_current_copies = world_.now() > world_.file_server_hangs_until + 2 * kSecond;
+    if (faulty_disks_ || controllers_.size() != founders_ || !has_current_copies || !random.chance(0.4)) return;
+    Controller& victim = any_controller();
+    const std::string what = data_loss_->hit_controller(victim);
+    if (what.empty()) return;
+    say(what);
+    later(for_ms, [this, &victim] { start_again(victim); });
+  }
+
   /// Where a disk has stopped in the middle of a write, its machine has.
   void follow_disks() {
     for (auto& controller : controllers_) {
@@ -292,10 +331,12 @@ class Scenario {
     Random& random = world_.random();
     Controller& victim = any_controller();
     Machine& machine = victim.machine();
-    const std::uint64_t for_ms = random.between(50, 4000);
+    // One of two takes over from the other's copy only after some seconds.
+    const std::uint64_t for_ms = random.between(50, founders_ == 2 ? 12'000 : 4000);
     disturb(for_ms);
     if (random.chance(0.2)) change_members();
     if (const std::string what = workload_->inject_fault(for_ms); !what.empty()) say(what);
+    lose_data(for_ms);
     if (faulty_disks_ && random.chance(0.6)) disk_fault(any_controller(), for_ms);
     switch (random.between(0, 9)) {
       case 0:
@@ -400,7 +441,7 @@ class Scenario {
 
   World world_;
   const bool trace_, faulty_disks_;
-  bool has_rotted_ = false;
+  bool has_rotted_ = false, has_wrong_state_ = false;
   Ledger ledger_;
   Promises promises_;
   std::vector<std::unique_ptr<Controller>> controllers_;
@@ -408,6 +449,7 @@ class Scenario {
   std::vector<std::unique_ptr<Client>> clients_;
   Judge judge_{controllers_, ledger_, promises_};
   std::optional<Workload> workload_;
+  std::optional<DataLoss> data_loss_;
   std::string broken_;
   Micros calm_from_ = 0, leaderless_at_ = 0;
   std::uint64_t faults_ = 0;

@@ -11,8 +11,47 @@ namespace flurm::replog {
 
 using sim::World;
 
-Result<std::shared_ptr<wal::Folder>> open_folder(const std::string&, wal::Access) {
-  return World::the().current()->machine->disk.files;
+namespace {
+
+std::shared_ptr<wal::testing::SimulatedDisk> find_directory(const std::string& path) {
+  World& world = World::the();
+  if (const auto& own = world.current()->machine->disk.files; path == own->path()) return own;
+  const auto found = world.directories.find(path);
+  return found == world.directories.end() ? nullptr : found->second;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<wal::Folder>> open_folder(const std::string& path, wal::Access access) {
+  if (auto found = find_directory(path); found && access != wal::Access::create) return found;
+  const std::size_t slash = path.rfind('/');
+  const auto parent = find_directory(path.substr(0, slash));
+  if (parent && access != wal::Access::create) return fail(Errc::io, "{}: no such directory", path);
+  if (parent) parent->put(path.substr(slash + 1), "");  // so that it is listed
+  if (auto found = find_directory(path)) return found;
+  World& world = World::the();
+  return world.directories[path] = std::make_shared<wal::testing::SimulatedDisk>(world.random().next(), path);
+}
+
+struct JobThread::Impl {
+  sim::Process* const process = World::the().current();
+  bool stopped = false;
+};
+
+JobThread::JobThread(io::Loop& /*loop*/) : impl_(std::make_shared<Impl>()) {}
+JobThread::~JobThread() { impl_->stopped = true; }
+
+void JobThread::run(io::Callback work, io::Callback done) {
+  World& world = World::the();
+  const auto delay = [&world] { return world.random().between(50, 600); };
+  world.at(std::max(world.now(), world.file_server_hangs_until) + delay(), impl_->process,
+           [&world, delay, impl = impl_, work = std::move(work), done = std::move(done)]() mutable {
+             if (impl->stopped) return;
+             work();
+             world.at(world.now() + delay(), impl->process, [impl, done = std::move(done)]() mutable {
+               if (!impl->stopped) done();
+             });
+           });
 }
 
 struct DiskThread::Impl : std::enable_shared_from_this<Impl> {

@@ -101,6 +101,10 @@ class World {
   void freeze(Machine& machine) { machine.frozen = true; }
   void thaw(Machine& machine);
 
+  /// Everything but the controllers' data directories, by path. StateSaveLocation is on a file server.
+  std::map<std::string, std::shared_ptr<wal::testing::SimulatedDisk>> directories;
+  Micros file_server_hangs_until = 0;
+
   /// The part of slurm.conf that the administrator edits.
   std::string settings;
   bool backfills_shortest_first = false;  ///< BackfillOrder in flurm.conf

@@ -157,6 +157,10 @@ class Core {
   /// neither go alone from it nor remove this one. Errors: eagain (pair() is another).
   Result<void> go_alone(Index since);
 
+  /// From now on, a leader that is the only voter commits only what a second place has too: another member, or a copy
+  /// of its log that ends with `copied`. nullopt: its own disk is enough again.
+  void require_copy(std::optional<Place> copied);
+
   /// Asks for a linearizable read; Ready::reads answers. Errors: not_leader; eagain (this leader has not committed
   /// anything yet, or kReadsMax wait).
   Result<void> read(std::uint64_t id);
@@ -180,6 +184,7 @@ class Core {
   Role role() const { return role_; }
   MemberId leader() const { return leader_; }  ///< 0: none known
   Term term() const { return vote_.term; }
+  const Vote& vote() const { return vote_; }
   /// Options::joins, until it has caught up.
   bool joins() const { return options_.joins; }
   const Members& members() const { return members_.now(); }
@@ -314,6 +319,7 @@ class Core {
 
   // A leader's.
   std::map<MemberId, Peer> peers_;
+  std::optional<Place> copied_;
   Index first_of_term_ = 0;
   std::size_t uncommitted_bytes_ = 0;
   MemberId heir_ = 0;  // is to lead next

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "raft/core.hpp"
+#include "raft/skipped_terms.hpp"
 
 namespace flurm::raft {
 
@@ -38,6 +39,8 @@ void Core::set_election_ticks(unsigned ticks) {
 
 bool Core::may_stand() const {
   if (installs() || options_.joins) return false;
+  // The other of two has taken over. This log may still say that it needs no other vote, and would overrule that one.
+  if (members_.now().list.size() == 2 && supersedes(vote_.term, entries_.last_term())) return false;
   if (votes(members_.now())) return true;
   // Whom the last change removes may still be needed: perhaps nobody else has that entry, and all who lack it cannot be
   // elected (dissertation, 4.2.2).

@@ -136,9 +136,19 @@ Result<void> Core::on(MemberId from, Term term, const AppendReply& reply) {
 }
 
 void Core::count_stored() {
-  const Index index = majority_reached(
-      members_.now().list, [&](MemberId id) { return id == options_.self ? stored_ : peers_.at(id).match; });
+  Index index = majority_reached(members_.now().list,
+                                 [&](MemberId id) { return id == options_.self ? stored_ : peers_.at(id).match; });
+  if (copied_ && majority_of(members_.now().list) == 1 && votes(members_.now())) {
+    Index elsewhere = copied_->term == vote_.term ? copied_->index : 0;
+    for (const auto& [id, peer] : peers_)
+      if (!peer.leaves) elsewhere = std::max(elsewhere, peer.match);
+    index = std::min(index, elsewhere);
+  }
   if (index > committed_ && entries_.term_at(index) == vote_.term) commit(index);
+}
+
+void Core::require_copy(std::optional<Place> copied) {
+  if (std::exchange(copied_, copied) != copied && role_ == Role::leader) count_stored();
 }
 
 Result<void> Core::read(std::uint64_t id) {

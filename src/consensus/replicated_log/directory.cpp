@@ -14,12 +14,7 @@
 namespace flurm::replog {
 namespace {
 
-constexpr std::string_view kMemberLine = "\nmember ", kJoiningLine = "joining\n";
-
-std::optional<Mark> mark_in(const std::string& directory) {
-  const auto folder = open_folder(directory, wal::Access::read);
-  return folder ? read_mark(**folder).value_or(std::nullopt) : std::nullopt;
-}
+constexpr std::string_view kMemberLine = "\nmember ", kClusterLine = "\ncluster ", kJoiningLine = "joining\n";
 
 std::unexpected<Error> files_are_missing(const wal::Folder& folder) {
   return fail(Errc::corrupt, "{}: the Raft log files are missing", folder.path());
@@ -31,16 +26,32 @@ Result<std::optional<Mark>> read_mark(wal::Folder& folder) {
   FLURM_TRY(const auto names, folder.list());
   if (std::ranges::count(names, kMarker) == 0) return std::nullopt;
   FLURM_TRY(const std::string text, wal::read_file(folder, kMarker));
+  if (text.empty()) return fail(Errc::corrupt, "{}/{} is empty", folder.path(), kMarker);
   Mark mark{.joining = text.ends_with(kJoiningLine)};
   if (const std::size_t at = text.find(kMemberLine); at != text.npos)
     std::from_chars(text.data() + at + kMemberLine.size(), text.data() + text.size(), mark.member);
+  if (const std::size_t at = text.find(kClusterLine); at != text.npos) {
+    const std::string_view rest = std::string_view(text).substr(at + kClusterLine.size());
+    const std::optional<Identity> identity = Identity::parse(rest.substr(0, rest.find('\n')));
+    if (!identity) return fail(Errc::corrupt, "{}/{}: the cluster's identity is malformed", folder.path(), kMarker);
+    mark.identity = *identity;
+  }
   return mark;
 }
 
 Result<void> write_mark(wal::Folder& folder, const Mark& mark) {
-  const std::string text =
-      fmt::format("FLURM replicated log, format 1{}{}\n{}", kMemberLine, mark.member, mark.joining ? kJoiningLine : "");
+  const std::string cluster = mark.identity == Identity{} ? "" : std::string(kClusterLine) + mark.identity.text();
+  const std::string text = fmt::format("FLURM replicated log, format 1{}{}{}\n{}", kMemberLine, mark.member, cluster,
+                                       mark.joining ? kJoiningLine : "");
   return wal::replace_file(folder, kMarker, text);
+}
+
+std::optional<Mark> mark_in(const std::string& directory) {
+  const auto folder = open_folder(directory, wal::Access::read);
+  if (!folder) return std::nullopt;
+  const Result<std::optional<Mark>> mark = read_mark(**folder);
+  // A corrupt log is a log, too. Opening it reports the damage.
+  return !mark && mark.error().code == Errc::corrupt ? Mark{} : mark.value_or(std::nullopt);
 }
 
 std::optional<std::uint64_t> directory_owner(const std::string& directory) {
@@ -76,7 +87,8 @@ Result<Link> end_of_chain(const wal::Folder& folder, const wal::WholeLog& whole)
   return link;
 }
 
-Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wal::WholeLog& first) {
+Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wal::WholeLog& first,
+                      const Identity& identity) {
   FLURM_TRY(const auto names, folder.list());
   for (const std::string& name : names) {
     bool may_be_there = name == "lock" || name == kCrashFile || name.starts_with(kAside) || name.starts_with("tmp") ||
@@ -89,7 +101,7 @@ Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wa
   }
   FLURM_TRY_VOID(wal::remove_files(folder, oldlog::is_log_file));
   FLURM_TRY_VOID(wal::write_whole(folder, options, first));
-  const Mark mark{options.self, first.entries.empty() && first.snapshots.empty()};
+  const Mark mark{options.self, first.entries.empty() && first.snapshots.empty(), identity};
   FLURM_TRY_VOID(write_mark(folder, mark));
   return mark;
 }

@@ -10,6 +10,7 @@
 
 #include "base/result.hpp"
 #include "replicated_log/envelope.hpp"
+#include "replicated_log/identity.hpp"
 #include "wal/files.hpp"
 #include "wal/whole.hpp"
 
@@ -25,11 +26,14 @@ inline constexpr std::size_t kSnapshotsKept = 2;
 struct Mark {
   std::uint64_t member = 1;
   bool joining = false;  ///< the log may still be as good as empty
+  Identity identity{};
 };
 /// nullopt: no log is made. Errors: io.
 Result<std::optional<Mark>> read_mark(wal::Folder& folder);
 Result<void> write_mark(wal::Folder& folder, const Mark& mark);
 
+/// nullopt: no log is made, or the directory cannot be read.
+std::optional<Mark> mark_in(const std::string& directory);
 /// Whose log it is. nullopt: no log is made, or the directory cannot be read.
 std::optional<std::uint64_t> directory_owner(const std::string& directory);
 bool directory_is_joining(const std::string& directory);
@@ -44,7 +48,8 @@ Result<Link> end_of_chain(const wal::Folder& folder, const wal::WholeLog& whole)
 
 /// Where there is no mark. An empty `first` makes the log of one that joins. Errors: corrupt (more is there than an
 /// interrupted making leaves), io.
-Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wal::WholeLog& first);
+Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wal::WholeLog& first,
+                      const Identity& identity = {});
 /// Where there is a mark: leaves a log that wal::Log opens. Errors: einval (another member's), corrupt (nothing was
 /// changed), io.
 Result<void> use_own_form(wal::Folder& folder, const wal::Options& options, const Mark& mark);

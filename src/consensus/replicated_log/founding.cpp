@@ -27,13 +27,13 @@ Result<std::vector<Member>> founders(const RaftOptions& options) {
 }
 
 Result<void> fill(const std::string& directory, const RaftOptions& options, std::uint64_t index,
-                  std::string_view state) {
+                  std::string_view state, const Identity& identity) {
   FLURM_TRY(std::vector<Member> members, founders(options));
   wal::WholeLog whole{.vote = {.term = 1}};
   // The list of members counts as an entry, too.
   whole.snapshots.push_back({{index + 1, 1, {1, std::move(members)}}, seal_snapshot(state, {index, crc32c(state)})});
   FLURM_TRY(const auto folder, open_folder(directory, wal::Access::create));
-  FLURM_TRY_VOID(make_log(*folder, wal_options(options), whole));
+  FLURM_TRY_VOID(make_log(*folder, wal_options(options), whole, identity));
   return {};
 }
 
@@ -58,14 +58,15 @@ Result<wal::WholeLog> founded_log(const RaftOptions& options) {
   return wal::WholeLog{.vote = stored.vote, .entries = std::move(stored.entries)};
 }
 
-Result<void> found_log(const RaftOptions& options, std::uint64_t index, std::string_view state) {
+Result<void> found_log(const RaftOptions& options, std::uint64_t index, std::string_view state,
+                       const Identity& identity) {
   std::error_code error;
   const bool existed = fs::exists(options.directory, error);
   if (existed && !fs::is_empty(options.directory, error))
     return fail(Errc::einval, "{} is not empty: move it aside before restoring a backup", options.directory);
   // In place, because the caller may not be able to write the parent directory. The marker is written last, and a
   // controller refuses a snapshot without it.
-  Result<void> done = fill(options.directory, options, index, state);
+  Result<void> done = fill(options.directory, options, index, state, identity);
   if (done) return done;
   for (fs::directory_iterator at(options.directory, error), end; !error && at != end; at.increment(error))
     fs::remove(at->path(), error);

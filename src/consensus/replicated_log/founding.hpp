@@ -20,6 +20,7 @@ Result<wal::WholeLog> founded_log(const RaftOptions& options);
 /// before. Uses options.directory, self and members. Every member of the cluster must be founded with the same state: logs that begin
 /// with different ones do not go together, which they find out with the first entry (the checksums' chain begins with
 /// that of the state). Nothing is left behind when it fails. Errors: einval (the directory is not empty), io.
-Result<void> found_log(const RaftOptions& options, std::uint64_t index, std::string_view state);
+Result<void> found_log(const RaftOptions& options, std::uint64_t index, std::string_view state,
+                       const Identity& identity = {});
 
 }  // namespace flurm::replog

@@ -4,6 +4,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,7 +12,9 @@
 #include "base/result.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
+#include "raft/skipped_terms.hpp"
 #include "raft/types.hpp"
+#include "replicated_log/identity.hpp"
 
 namespace flurm::replog {
 
@@ -34,6 +37,8 @@ class Machine {
   virtual Result<void> restore(std::uint64_t index, std::string_view snapshot) = 0;
   /// About how many records a snapshot would have to look at now.
   virtual std::size_t records() const { return 0; }
+  /// As far as the entries applied so far tell. The log remembers it.
+  virtual Identity identity() const { return {}; }
 };
 
 /// One of the members as the log has them. Who is a member is an entry of the log, too.
@@ -48,6 +53,9 @@ struct Position {
   std::uint64_t stored = 0;    ///< entries here, committed or not, the log's own counted; 1: no more than its founding
   std::uint64_t committed = 0;  ///< as far as is known here; above `applied` only while halted
   std::uint64_t halted_at = 0;  ///< see Log::halt_before()
+
+  /// How often recover() was used on it.
+  std::uint64_t recoveries() const { return raft::recoveries_before(term); }
 };
 
 /// How well this member works.
@@ -119,6 +127,8 @@ class Log {
   /// Member id of the leader known here, 0 when none.
   virtual std::uint64_t leader() const = 0;
   virtual Position position() const = 0;
+  /// Also before start(). nullopt: there is no log yet, or it is still joining, and so can become any cluster's.
+  virtual std::optional<Identity> identity() const { return {}; }
   virtual Condition condition() const { return {}; }
   /// Lengthens the election timeout, within a bound, so that a member that stalls for so long is not taken for dead.
   virtual void tolerate_stalls(std::uint32_t /*stall_ms*/) {}

@@ -27,7 +27,20 @@ Result<std::size_t> message_size(Wire wire, std::string_view bytes) {
   return sizeof(Length) + length;
 }
 
+void append_message(std::string& unsent, std::string_view message) {
+  const auto length = static_cast<Length>(message.size());
+  unsent.append(reinterpret_cast<const char*>(&length), sizeof length).append(message);
+}
+
 }  // namespace
+
+/// What is known of the member that writes to a stream.
+struct Network::Sender {
+  Wire wire;
+  bool is_identified = wire != Wire::identified;
+  std::optional<Identity> identity = Identity{};
+  bool is_reported = false;
+};
 
 struct Network::Outgoing {
   LogStream to;
@@ -91,6 +104,10 @@ io::Task<> Network::keep_connected(Self self, std::shared_ptr<Peer> peer) {
     if (opened) {
       if (opened->wire == Wire::libraft) log(Level::info, "replog.first_release", {{"member", peer->id}});
       peer->out = std::make_shared<Outgoing>(Outgoing{std::move(*opened)});
+      if (peer->out->to.wire == Wire::identified) {
+        const std::optional<Identity> identity = self->options_.identity();
+        append_message(peer->out->unsent, identity ? identity->text() : "");
+      }
       // The other says nothing here, so this waits for the stream's end.
       std::string nothing;
       auto ending = peer->out->to.stream.read_append(nothing, io::Deadline::never());
@@ -109,12 +126,7 @@ void Network::send(const raft::Message& message) {
   if (found == peers_.end() || !found->second->out) return;
   Outgoing& out = *found->second->out;
   if (out.unsent.size() > kUnsentBytesMax) return;
-  if (out.to.wire == Wire::own) {
-    const std::string packed = raft::pack_message(message);
-    const auto length = static_cast<Length>(packed.size());
-    out.unsent.append(reinterpret_cast<const char*>(&length), sizeof length).append(packed);
-    return;
-  }
+  if (out.to.wire != Wire::libraft) return append_message(out.unsent, raft::pack_message(message));
   auto said = found->second->interpreter.say(message, io::monotonic_ms());
   out.unsent += said.bytes;
   for (raft::Message& answer : said.answers) {
@@ -140,8 +152,23 @@ io::Task<> Network::write(std::shared_ptr<Outgoing> out) {
   out->writes = false;
 }
 
-Result<void> Network::deliver(Peer& peer, Wire wire, std::string_view bytes) const {
-  if (wire == Wire::libraft) {
+bool Network::admits(const Peer& peer, Sender& sender) const {
+  const std::optional<Identity> own = options_.identity();
+  if (!own || !sender.identity || own->matches(*sender.identity)) return true;
+  if (!std::exchange(sender.is_reported, true))
+    log(Level::error, "replog.other_cluster",
+        {{"member", peer.id}, {"cluster", sender.identity->text()}, {"expected", own->text()}});
+  return false;
+}
+
+Result<void> Network::deliver(Peer& peer, Sender& sender, std::string_view bytes) const {
+  if (!std::exchange(sender.is_identified, true)) {
+    sender.identity = Identity::parse(bytes.substr(sizeof(Length)));
+    if (!sender.identity && bytes.size() > sizeof(Length)) return fail(Errc::corrupt, "malformed cluster identity");
+    return {};
+  }
+  if (!admits(peer, sender)) return {};
+  if (sender.wire == Wire::libraft) {
     FLURM_TRY(auto messages, peer.interpreter.hear(bytes));
     for (raft::Message& message : messages) options_.receive(std::move(message));
     return {};
@@ -158,6 +185,7 @@ io::Task<> Network::read(Self self, std::shared_ptr<Peer> peer, std::shared_ptr<
   if (peer->in) peer->in->stream.close();
   peer->in = in;
   peer->retry_now.set({});  // it is there
+  Sender sender{in->wire};
   std::string buffer;
   Result<std::size_t> needed = 0;
   while (needed) {
@@ -167,7 +195,7 @@ io::Task<> Network::read(Self self, std::shared_ptr<Peer> peer, std::shared_ptr<
     if (buffer.size() < *needed) continue;
     std::string_view rest = buffer;
     for (needed = message_size(in->wire, rest); needed && *needed <= rest.size();) {
-      const Result<void> delivered = self->deliver(*peer, in->wire, rest.substr(0, *needed));
+      const Result<void> delivered = self->deliver(*peer, sender, rest.substr(0, *needed));
       rest.remove_prefix(*needed);
       needed = delivered ? message_size(in->wire, rest) : fail(delivered.error());
     }

@@ -2,19 +2,21 @@
 //
 // Each member opens a stream to each other one, and only writes to it. A message that finds no stream is dropped: the
 // core repeats what matters. In Wire::own a message is its length (u32, little-endian) and what raft::pack_message()
-// gives.
+// gives. Messages from a member whose log has another Identity are dropped.
 #pragma once
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "io/loop.hpp"
 #include "io/task.hpp"
 #include "raft/core.hpp"
+#include "replicated_log/identity.hpp"
 #include "replicated_log/transport.hpp"
 
 namespace flurm::replog {
@@ -27,6 +29,7 @@ class Network : public std::enable_shared_from_this<Network> {
     std::uint64_t retry_ms = 0;  ///< between two tries to reach a member
     std::function<void(raft::Message)> receive{};
     std::function<void()> received_all{};  ///< after the messages that came together
+    std::function<std::optional<Identity>()> identity{};  ///< as Log::identity()
   };
   static std::shared_ptr<Network> start(io::Loop& loop, Transport& transport, const raft::Core& core, Options options);
   void stop();
@@ -40,12 +43,14 @@ class Network : public std::enable_shared_from_this<Network> {
  private:
   struct Peer;
   struct Outgoing;
+  struct Sender;
   using Self = std::shared_ptr<Network>;
 
   Network(io::Loop& loop, Transport& transport, const raft::Core& core, Options options);
   std::shared_ptr<Peer> meet(raft::MemberId id);
   bool wants(const Peer& peer) const;
-  Result<void> deliver(Peer& peer, Wire wire, std::string_view bytes) const;
+  bool admits(const Peer& peer, Sender& sender) const;
+  Result<void> deliver(Peer& peer, Sender& sender, std::string_view bytes) const;
   static io::Task<> keep_connected(Self self, std::shared_ptr<Peer> peer);
   static io::Task<> read(Self self, std::shared_ptr<Peer> peer, std::shared_ptr<LogStream> in);
   static io::Task<> write(std::shared_ptr<Outgoing> out);

@@ -16,13 +16,16 @@
 #include "io/random.hpp"
 #include "io/timer.hpp"
 #include "raft_driver/member.hpp"
+#include "replicated_log/cluster_file_keeper.hpp"
 #include "replicated_log/condition_meter.hpp"
 #include "replicated_log/directory.hpp"
 #include "replicated_log/entry_gate.hpp"
 #include "replicated_log/envelope.hpp"
 #include "replicated_log/founding.hpp"
+#include "replicated_log/log_copy.hpp"
 #include "replicated_log/network.hpp"
 #include "replicated_log/storage.hpp"
+#include "replicated_log/takeover.hpp"
 
 namespace flurm::replog {
 namespace {
@@ -92,6 +95,10 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
     return {member_ ? core().term() : 0, proposed_.index,  applied_.index,   snapshot_,
             member_ ? core().last() : 0, committed_.index, gate_.halted_at()};
   }
+  std::optional<Identity> identity() const override {
+    const std::optional<Mark> mark = member_ ? mark_ : mark_in(options_.directory);
+    return !mark || (mark->joining && mark->identity == Identity{}) ? std::nullopt : std::optional(mark->identity);
+  }
   Condition condition() const override { return meter_.condition(io::monotonic_ms()); }
   void tolerate_stalls(std::uint32_t stall_ms) override;
   void halt_before(std::uint64_t index) override { gate_.halt_before(index); }
@@ -134,6 +141,7 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   /// Why a proposal cannot be taken, or will not be answered.
   Error refusal() const;
   Result<void> open();
+  void start_disk_thread();
   void connect();
   void close();
   io::Task<Result<void>> change(std::function<Result<raft::Place>(raft::Core&)> how);
@@ -150,7 +158,10 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   void submit_soon();
   void look();
   void look_at_members();
-  void mark_as_joined();
+  void update_mark();
+  void look_at_shared();
+  void close_for_a_moment(const char* reason);
+  void take_over(wal::WholeLog others, raft::Term term);
   void set_leads(bool leads);
   void carry_out();
   void end_with(const Error& error);
@@ -163,6 +174,9 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   std::optional<DiskThread> disk_thread_;
   std::unique_ptr<member::LogMember> member_;
   std::shared_ptr<Network> network_;
+  std::optional<ClusterFileKeeper> cluster_file_;
+  std::optional<LogCopy> copy_;
+  std::optional<Takeover> takeover_;
   io::Timer clock_;
   unsigned clock_ms_ = 0;           // between its ticks; 0: it stands
   std::vector<member::Work> work_;  // for the disk, until carry_out()
@@ -172,9 +186,9 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   bool submits_soon_ = false;
   bool leads_ = false;
   bool joins_ = false;    // others have the log
-  bool joining_ = false;  // the directory's mark says so
+  std::optional<Mark> mark_;  // as it is on disk
   std::uint64_t mark_again_at_ms_ = 0;
-  bool started_ = false, stopped_ = false;
+  bool started_ = false, stopped_ = false, is_closed_by_choice_ = false;
   std::optional<Error> damage_;
 
   Link proposed_;  // end of the chain, entries under way included
@@ -210,25 +224,40 @@ Result<void> RaftLog::open() {
     FLURM_TRY(const wal::WholeLog first, joins_ ? wal::WholeLog{} : founded_log(options_));
     FLURM_TRY(mark, make_log(*folder_, files, first));
   }
-  joining_ = mark->joining;
+  mark_ = mark;
   FLURM_TRY(member::Opened opened, disk_.emplace(*folder_, files).open({}));
-  if (disk_->opening().is_new && !joining_)
+  if (disk_->opening().is_new && !mark->joining)
     return fail(Errc::corrupt, "{}: the Raft log files are empty", options_.directory);
   if (disk_->opening().cut)
     log(Level::warn, "replog.torn_write",
         {{"directory", options_.directory}, {"effect", "discarded an incomplete write that was never acknowledged"}});
   look_for_markers(opened.stored.entries);
-  auto made = member::LogMember::open(member_options(options_, joining_), std::move(opened), *this, *this);
+  auto made = member::LogMember::open(member_options(options_, mark->joining), std::move(opened), *this, *this);
   if (!made) return fail(made.error().code, "{}: {}", options_.directory, made.error().text);
   member_ = std::move(*made);
+  start_disk_thread();
+  if (const SharedOptions& shared = options_.shared; !shared.path.empty()) {
+    cluster_file_.emplace(loop_, shared, mark->identity.id == 0);
+    if (!shared.own_copy.empty())
+      copy_.emplace(loop_, options_, [this] {
+        look();
+        carry_out();
+      });
+    if (!shared.other_copy.empty())
+      takeover_.emplace(loop_, options_,
+                        [this](wal::WholeLog others, raft::Term term) { take_over(std::move(others), term); });
+  }
+  if (options_.transport) connect();
+  tick();
+  return {};
+}
+
+void RaftLog::start_disk_thread() {
   disk_thread_.emplace(loop_, *disk_, [this](std::vector<member::Answer> answers, std::uint64_t write_us) {
     if (write_us != 0 && options_.on_written) options_.on_written(write_us);
     for (member::Answer& each : answers) take(std::move(each));
     carry_out();
   });
-  if (options_.transport) connect();
-  tick();
-  return {};
 }
 
 void RaftLog::connect() {
@@ -236,7 +265,8 @@ void RaftLog::connect() {
                             {.self = options_.self,
                              .retry_ms = options_.heartbeat_ms,
                              .receive = [this](raft::Message message) { receive(std::move(message)); },
-                             .received_all = [this] { carry_out(); }});
+                             .received_all = [this] { carry_out(); },
+                             .identity = [this] { return identity(); }});
   options_.transport->on_gone([this](std::uint64_t member) {
     member_->gone(member);
     look();
@@ -247,7 +277,9 @@ void RaftLog::connect() {
 io::Task<Result<void>> RaftLog::start() {
   Result<void> opened = open();
   // One that needs nobody's vote has stood already, and has applied its whole log when it leads.
-  const bool is_alone = opened && core().role() == raft::Role::candidate;
+  // One of two may have to wait for the other, or for the shared directory.
+  const bool is_alone =
+      opened && core().role() == raft::Role::candidate && !(takeover_ && continues_alone(core(), options_.self));
   while (is_alone && opened && !leads_ && is_current()) {
     auto looking = next_look();
     co_await looking;
@@ -271,6 +303,9 @@ void RaftLog::close() {
     options_.transport->on_gone(nullptr);
     std::exchange(network_, nullptr)->stop();
   }
+  takeover_.reset();
+  copy_.reset();
+  cluster_file_.reset();
   disk_thread_.reset();
   disk_.reset();
   if (member_ && options_.keeps_way_back && options_.keeps_way_back()) {
@@ -349,13 +384,14 @@ void RaftLog::take(member::Answer answer) {
     meter_.write_completed(written->number);
   } else if (const auto* failed = std::get_if<member::Failed>(&answer)) {
     meter_.disk_failed();
+    is_closed_by_choice_ = false;
     log(Level::error, member_->failure().empty() ? "replog.write" : "replog.reopen",
         {{"error", failed->error.text}, {"retry_ms", kReopenMs}});
     disk_failure_.set({"cannot write the Raft log: " + failed->error.text, health::Severity::unhealthy});
     if (failed->error.code == Errc::corrupt) end_with(failed->error);
   } else if (std::holds_alternative<member::Opened>(answer)) {
     disk_failure_.clear();
-    meter_.disk_reopened(io::monotonic_ms());
+    if (!std::exchange(is_closed_by_choice_, false)) meter_.disk_reopened(io::monotonic_ms());
     log(Level::info, "replog.reopened", {{"directory", options_.directory}});
   } else if (std::holds_alternative<member::Saved>(answer)) {
     snapshot_ = std::max(snapshot_, snapshot_begun_);
@@ -372,6 +408,7 @@ void RaftLog::take(member::Answer answer) {
 void RaftLog::carry_out() {
   if (!runs()) return;
   if (!work_.empty()) disk_thread_->give(std::exchange(work_, {}));
+  if (copy_ && mark_->identity.id != 0 && !mark_->joining) copy_->look(core(), mark_->identity);
   if (network_) network_->flush();
 }
 
@@ -384,6 +421,8 @@ void RaftLog::defer(io::Callback fn) {
 // --- news ---
 
 void RaftLog::look() {
+  if (runs()) update_mark();
+  if (runs() && mark_->identity.id != 0 && !mark_->joining) look_at_shared();
   for (const io::Event& looker : std::exchange(lookers_, {})) looker.set({});
   const bool is_elected = runs() && core().role() == raft::Role::leader;
   if (is_elected && core().committed() < core().first_of_term() && member_->applied() >= core().first_of_term())
@@ -396,7 +435,6 @@ void RaftLog::look() {
     });
   }
   if (runs() && !core().joins()) look_at_members();
-  if (runs() && joining_ && !core().joins()) mark_as_joined();
   if (disk_thread_) set_clock();
   submit_soon();
 }
@@ -411,13 +449,59 @@ void RaftLog::look_at_members() {
   if (network_) network_->follow_members();
 }
 
-/// From now on others may rely on what is in the directory.
-void RaftLog::mark_as_joined() {
-  if (io::monotonic_ms() < mark_again_at_ms_) return;
-  mark_again_at_ms_ = io::monotonic_ms() + kReopenMs;
-  const Result<void> marked = write_mark(*folder_, {.member = options_.self});
-  if (!marked) log(Level::warn, "replog.mark", {{"error", marked.error().text}});
-  joining_ = !marked;
+/// Once it has joined, others may rely on what is in the directory.
+void RaftLog::update_mark() {
+  Mark mark = *mark_;
+  mark.joining &= core().joins();
+  // A replay passes through states that do not know the identity yet.
+  if (const Identity known = machine_.identity(); mark.identity.id == 0 && known != Identity{}) mark.identity = known;
+  if ((mark.joining == mark_->joining && mark.identity == mark_->identity) || io::monotonic_ms() < mark_again_at_ms_)
+    return;
+  if (const Result<void> marked = write_mark(*folder_, mark); marked) {
+    mark_ = mark;
+  } else {
+    mark_again_at_ms_ = io::monotonic_ms() + kReopenMs;
+    log(Level::warn, "replog.mark", {{"error", marked.error().text}});
+  }
+}
+
+void RaftLog::look_at_shared() {
+  if (cluster_file_) cluster_file_->look(mark_->identity);
+  if (copy_)
+    member_->ask([this](raft::Core& core) {
+      core.require_copy(copy_->requirement(core));
+      return true;
+    });
+  if (!takeover_) return;
+  takeover_->look(core(), mark_->identity, leads_);
+  // It is elected again when the log reopens, but leads only when it has committed an entry.
+  if (leads_ && takeover_->may_be_superseded(core()) && core().role() == raft::Role::leader)
+    close_for_a_moment("the other controller may have taken over");
+}
+
+/// The member opens its log again by itself, as after a failed write.
+void RaftLog::close_for_a_moment(const char* reason) {
+  is_closed_by_choice_ = true;
+  (void)member_->take(member::Failed{{Errc::not_leader, reason}});
+}
+
+void RaftLog::take_over(wal::WholeLog others, raft::Term term) {
+  if (!runs() || leads_ || core().role() == raft::Role::failed || options_.shared.reaches_other()) return;
+  close_for_a_moment("this controller is taking over from the other");
+  work_.clear();
+  disk_thread_.reset();
+  disk_.emplace(*folder_, wal_options(options_));
+  const Result<void> taken = take_over_log(*folder_, options_.self, std::move(others), term);
+  start_disk_thread();
+  if (taken) {
+    takeover_->keep_term(term);
+    log(Level::warn, "cluster.took_over", {{"copy", options_.shared.path + "/" + options_.shared.other_copy}});
+  } else if (taken.error().code == Errc::einval) {
+    log(Level::error, "cluster.takeover_failed", {{"error", taken.error().text}});
+  } else {
+    end_with(taken.error());
+  }
+  look();
 }
 
 void RaftLog::set_leads(bool leads) {

@@ -12,6 +12,19 @@
 
 namespace flurm::replog {
 
+/// See shared_directory.hpp.
+struct SharedOptions {
+  std::string path;      ///< empty: there is none
+  std::string own_copy;  ///< its name there; empty: this member keeps none
+  std::vector<std::string> unused_copies;  ///< names under which it would keep one with another configuration
+  bool is_single = false;                  ///< by the configuration
+
+  // Only if the configuration has two members.
+  std::string other_copy;
+  std::uint64_t other = 0;
+  std::function<bool()> reaches_other;
+};
+
 /// Once a log exists, it knows its members, and `members` matters no more.
 struct RaftOptions {
   std::string directory;                 ///< made (mode 0700) when it does not exist; its parent must
@@ -24,6 +37,7 @@ struct RaftOptions {
   unsigned heartbeat_ms = 100;
   std::size_t segment_bytes = std::size_t{8} << 20;  ///< size of a log file
   std::uint32_t snapshot_piece_bytes = 1U << 20;     ///< of a snapshot in one message
+  SharedOptions shared;
   /// Asked when the log is closed. True: its files are left in the form that the first release opens.
   std::function<bool()> keeps_way_back;
   /// Told how long each write to the disk took.

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "raft/entries.hpp"
+#include "replicated_log/directory.hpp"
 #include "replicated_log/log.hpp"
 
 namespace flurm::replog {
@@ -28,5 +30,23 @@ Result<void> recover(const std::string& directory, const std::vector<std::uint64
 /// The directory of a member that is to get everything from the others: what is there is kept in a folder below, whose
 /// path this returns. Errors: einval (no log, in use), io.
 Result<std::string> begin_anew(const std::string& directory);
+
+// The steps of these, which a takeover and the start from a copy use too. The log is closed, and its folder locked.
+
+/// Errors: corrupt.
+Result<std::vector<Member>> members_in(const wal::WholeLog& whole);
+raft::Place last_place_of(const wal::WholeLog& whole);
+/// The same without reading the entries into memory. Errors: corrupt, io, einval (there is no log).
+Result<raft::Place> last_place_in(wal::Folder& folder);
+/// Whether a log that ends with `first` would win an election against one that ends with `second`.
+bool is_more_recent(raft::Place first, raft::Place second);
+
+/// Moves the files that are `meant` into the existing subdirectory `below`, the marker first. Errors: io.
+Result<void> move_log(wal::Folder& folder, const std::string& below, bool (*meant)(const std::string& name));
+/// Puts `whole` in place of the folder's log. A log that is not part of it is kept as by begin_anew(). Errors: io.
+Result<void> replace_log(wal::Folder& folder, const Mark& mark, wal::WholeLog whole);
+/// Appends a list of members in a new term. Errors: corrupt, io.
+Result<void> append_members(wal::Folder& folder, std::uint64_t self, const std::vector<Member>& members,
+                            raft::Term term);
 
 }  // namespace flurm::replog

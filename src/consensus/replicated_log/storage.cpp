@@ -16,6 +16,19 @@
 #include "wal/posix_files.hpp"
 
 namespace flurm::replog {
+namespace {
+
+/// Signals belong to the loop's thread.
+std::thread thread_without_signals(io::Callback body) {
+  sigset_t all, before;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &before);
+  std::thread thread(std::move(body));
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return thread;
+}
+
+}  // namespace
 
 Result<std::shared_ptr<wal::Folder>> open_folder(const std::string& path, wal::Access access) {
   FLURM_TRY(auto folder, wal::open_posix_folder(path, access));
@@ -71,12 +84,7 @@ struct DiskThread::Impl : std::enable_shared_from_this<Impl> {
 
 DiskThread::DiskThread(io::Loop& loop, member::Disk& disk, OnAnswers on_answers)
     : impl_(std::make_shared<Impl>(loop, disk, std::move(on_answers))) {
-  // Signals belong to the loop's thread.
-  sigset_t all, before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  impl_->thread = std::thread([impl = impl_.get()] { impl->serve(); });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  impl_->thread = thread_without_signals([impl = impl_.get()] { impl->serve(); });
 }
 
 DiskThread::~DiskThread() {
@@ -93,6 +101,50 @@ void DiskThread::give(std::vector<member::Work> work) {
     const std::lock_guard lock(impl_->mutex);
     std::ranges::move(work, std::back_inserter(impl_->waiting));
   }
+  impl_->woken.notify_one();
+}
+
+struct JobThread::Impl : std::enable_shared_from_this<Impl> {
+  explicit Impl(io::Loop& the_loop) : loop(the_loop) {}
+
+  void serve() {
+    std::unique_lock lock(mutex);
+    for (;;) {
+      woken.wait(lock, [&] { return stopping || work; });
+      if (stopping) return;
+      io::Callback job = std::exchange(work, nullptr);
+      lock.unlock();
+      std::exchange(job, nullptr)();
+      lock.lock();
+      if (stopping) return;  // the loop may be gone
+      loop.post([self = shared_from_this()] {
+        if (!self->stopping) std::exchange(self->done, nullptr)();
+      });
+    }
+  }
+
+  io::Loop& loop;
+  std::mutex mutex;
+  std::condition_variable woken;
+  io::Callback work, done;
+  bool stopping = false;  // only the loop's thread changes it
+};
+
+JobThread::JobThread(io::Loop& loop) : impl_(std::make_shared<Impl>(loop)) {
+  thread_without_signals([impl = impl_] { impl->serve(); }).detach();
+}
+
+JobThread::~JobThread() {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->stopping = true;
+  impl_->done = nullptr;
+  impl_->woken.notify_one();
+}
+
+void JobThread::run(io::Callback work, io::Callback done) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->work = std::move(work);
+  impl_->done = std::move(done);
   impl_->woken.notify_one();
 }
 

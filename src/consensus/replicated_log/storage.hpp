@@ -36,4 +36,22 @@ class DiskThread {
   std::shared_ptr<Impl> impl_;
 };
 
+/// A thread for work on a file system that may hang, which must delay neither the loop's workers nor its end. Its
+/// members are for the loop's thread.
+class JobThread {
+ public:
+  explicit JobThread(io::Loop& loop);
+  /// Does not wait for the job in progress, whose `done` is then not called.
+  ~JobThread();
+  JobThread(const JobThread&) = delete;
+  JobThread& operator=(const JobThread&) = delete;
+
+  /// One at a time. `work` must own what it uses; `done` follows on the loop's thread.
+  void run(io::Callback work, io::Callback done);
+
+ private:
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
+};
+
 }  // namespace flurm::replog

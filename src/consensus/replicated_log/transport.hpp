@@ -14,6 +14,7 @@ namespace flurm::replog {
 enum class Wire : std::uint8_t {
   libraft = 0,  ///< the first release's
   own = 1,
+  identified = 2,  ///< as `own`, after a first message with the sender's Identity
 };
 
 struct LogStream {

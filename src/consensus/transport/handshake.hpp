@@ -27,7 +27,7 @@ struct Party {
   std::vector<std::uint64_t> others;  ///< whose logs it talks to; calls may come from anybody who knows the secret
   std::string cluster;                ///< digest of the cluster's name
   std::string secret;
-  replog::Wire wire = replog::Wire::own;  ///< the newest form of the log's messages that it knows
+  replog::Wire wire = replog::Wire::identified;  ///< the newest form of the log's messages that it knows
   std::optional<Voucher> voucher;         ///< in place of the secret
 };
 

@@ -63,7 +63,7 @@ struct LinkOptions {
   std::uint64_t handshake_ms = 2000;
   std::uint64_t ping_ms = 200;      ///< how often a connection for calls is tried
   std::uint64_t silence_ms = 1000;  ///< it is given up when nothing came back for so long
-  replog::Wire wire = replog::Wire::own;  ///< the newest form of the log's messages that is offered
+  replog::Wire wire = replog::Wire::identified;  ///< the newest form of the log's messages that is offered
 };
 
 /// What this member knows of another.

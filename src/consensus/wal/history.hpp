@@ -27,6 +27,7 @@ class History {
   const raft::Vote& vote() const { return contents_.vote(); }
   raft::Index first() const { return contents_.first(); }
   raft::Index last() const { return contents_.last(); }
+  raft::Term last_term() const { return contents_.last_term(); }
   /// The newest snapshot; null when there is none. first() is at most the entry after it.
   SnapshotReader* snapshot() const { return snapshot_.get(); }
   /// As Log::read(). Errors: also io, when the owner of the log has removed what is asked for meanwhile: open it anew.

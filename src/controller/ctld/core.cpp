@@ -21,7 +21,10 @@
 #include "io/worker.hpp"
 #include "leader/accounting_link.hpp"
 #include "leader/books_loader.hpp"
+#include "replica/shared_options.hpp"
 #include "replicated_log/directory.hpp"
+#include "replicated_log/recovery.hpp"
+#include "replicated_log/shared_directory.hpp"
 #include "translate/configure.hpp"
 #include "translate/partition_qos.hpp"
 #include "transport/bytes.hpp"
@@ -72,8 +75,8 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       membership_(std::move(setup.membership)),
       log_sizes_(std::move(setup.log)),
       log_wire_(setup.log_wire),
-      shares_files_(setup.shares_files),
       keeps_updates_(setup.keeps_updates),
+      clears_state_(setup.clears_state),
       on_end_(std::move(on_end)),
       authentication_settings_(authentication_of(setup)),
       authenticator_(make_authenticator(setup, users_)),
@@ -176,9 +179,41 @@ replog::RaftOptions Core::raft_options() {
   // The log draws each timeout between this and twice as much.
   raft.election_timeout_ms = flurm_conf_.raft_election_timeout_min_ms;
   raft.heartbeat_ms = flurm_conf_.raft_heartbeat_interval_ms;
+  raft.shared = shared_options(controller_.config->state_save_location, raft.directory, membership_);
+  raft.shared.reaches_other = [this] { return std::ranges::any_of(link_->peers(), &cluster::Peer::connected); };
   raft.keeps_way_back = [this] { return replica_.format() == state::kOldestFormat; };
   raft.on_written = [this](std::uint64_t us) { write_us_.add(us); };
   return raft;
+}
+
+Result<void> Core::compare_with_shared() {
+  const std::string &directory = flurm_conf_.ra_data_dir, &shared = controller_.config->state_save_location;
+  const auto cluster = replog::compare_with_shared(directory, shared_options(shared, directory, membership_));
+  if (!cluster && cluster.error().code == Errc::outdated && membership_.members.size() > 1) {
+    doubt_ = cluster.error().text;
+    return {};
+  }
+  if (!cluster) return fail(with_advice(cluster.error()));
+  if (!*cluster || replog::directory_owner(directory)) return {};
+  const std::string found = fmt::format("{} is empty, but StateSaveLocation {} belongs to cluster {}. Correct RaDataDir, "
+                                        "or restore a backup. To discard all jobs, start flurmctld once with -c",
+                                        directory, shared, (*cluster)->text());
+  if (membership_.members.size() == 1) return fail(Errc::einval, "refusing to start a new cluster: {}", found);
+  doubt_ = found + " on every controller";
+  return {};
+}
+
+/// A controller that was down during a restore joins the restored cluster. If its log is open, it does so at its next start.
+bool Core::leave_foreign_log(Error why, bool is_restored) {
+  if (is_restored && log_->position().stored == 0) {
+    if (const Result<std::string> kept = replog::begin_anew(flurm_conf_.ra_data_dir); kept) {
+      log(Level::warn, "cluster.joins_restored", {{"old_files", *kept}});
+      return true;
+    }
+  }
+  membership_tracker_->stop();
+  end(fail(with_advice(std::move(why))));
+  return false;
 }
 
 /// The controller link, whose members are known to each other by the ids that their logs have.
@@ -202,7 +237,8 @@ Result<void> Core::open_link() {
   return link_->start();
 }
 
-Result<void> Core::open() {
+Result<void> Core::open(bool reads_shared) {
+  if (reads_shared) FLURM_TRY_VOID(compare_with_shared());
   if (Result<void> linked = open_link(); !linked) return linked;
   log_ = replog::make_raft_log(loop_, replica_, raft_options());
   membership_tracker_.emplace(loop_, *link_, *log_, membership_.members);
@@ -257,7 +293,8 @@ io::Task<Result<void>> Core::start() {
   co_await reading_keys;
   if (stopping_) co_return Result<void>{};
   const std::string& directory = flurm_conf_.ra_data_dir;
-  auto waiting = membership_tracker_->wait_to_begin(replog::directory_owner(directory) && !replog::directory_is_joining(directory));
+  auto waiting = membership_tracker_->wait_to_begin(
+      replog::directory_owner(directory) && !replog::directory_is_joining(directory), doubt_);
   if (const bool begins = co_await waiting; !begins) co_return Result<void>{};
   auto starting = log_->start();
   const Result<void> started = co_await starting;
@@ -382,12 +419,14 @@ void Core::follow_members() {
       if (member.id != link_->self()) others.push_back(member.id);
     state_hash_check_->set_others(std::move(others));
   });
+  membership_tracker_->on_foreign_log(
+      [this](Error why, bool is_restored) { return leave_foreign_log(std::move(why), is_restored); });
   membership_tracker_->on_removed([this] { io::spawn(stop()); });
   tie_breaker_ = std::make_shared<TieBreaker>(
       loop_, *link_, *log_,
       TieBreaker::Options{.shared_folder = controller_.config->state_save_location,
                           .data_folder = flurm_conf_.ra_data_dir,
-                          .is_one_of_two = membership_.members.size() == 2 && shares_files_,
+                          .is_one_of_two = membership_.members.size() == 2,
                           .all_know_it = [this] { return replica_.format() != state::kOldestFormat; },
                           .only_other_disk_hangs = [this] { return availability_->only_peer_disk_hangs(); },
                           .give_way = [this] { return reach_check_->give_way(); }});
@@ -439,7 +478,8 @@ io::Task<Result<void>> Core::become_ready() {
     ready_ = io::Event(loop_);
     look_ready();
     if (log_->position().halted_at != 0) continue;
-    if (alone()) co_return fail(Errc::not_leader, "no leader after {} s", patience_ms / 1000);
+    if (alone() && membership_tracker_->members().size() == 1)
+      co_return fail(Errc::not_leader, "no leader after {} s", patience_ms / 1000);
     log(Level::warn, "cluster.waiting",
         {{"for", log_->leader() ? "a configuration" : "a quorum to elect a leader"},
          {"controllers", membership_tracker_->members().size()},
@@ -457,6 +497,8 @@ void Core::look_ready() {
 /// What only the leader does.
 io::Task<> Core::lead() {
   const std::uint64_t epoch = leadership_epoch_;
+  constexpr std::int64_t kColdStartS = 60;
+  const bool starts_cold = !server_ || availability_->outage_s() > kColdStartS;
   leader_.elected(availability_->outage_s());
   // A controller of the first release takes a log that does not say so for one in an earlier format.
   if (replica_.snapshot()->sequence == 0) {
@@ -464,6 +506,24 @@ io::Task<> Core::lead() {
     co_await saying;
     if (epoch != leadership_epoch_ || stopping_) co_return;
   }
+  // A new cluster needs its identity before the first node registers.
+  if (replica_.snapshot()->settings.cluster_name.empty()) {
+    auto raising = formats_->raise();
+    (void)co_await raising;
+  }
+  for (bool has_begun = false; !has_begun;) {
+    if (epoch != leadership_epoch_ || stopping_) co_return;
+    auto beginning = begin_term();
+    has_begun = (co_await beginning).has_value();
+    if (has_begun) continue;
+    auto pause = io::sleep(loop_, 100);
+    co_await pause;
+  }
+  if (starts_cold) {
+    auto surveying = leader_.delivery().survey_stamps();
+    co_await surveying;
+  }
+  if (epoch != leadership_epoch_ || stopping_) co_return;
   // What slurm.conf said when this process started goes in once; later changes come by `scontrol reconfigure`.
   while (!configured_) {
     auto configuring = propose_configuration(true, audit_of_start());
@@ -500,6 +560,15 @@ io::Task<> Core::lead() {
   formats_->start();
 }
 
+io::Task<Result<void>> Core::begin_term() {
+  if (replica_.format() < model::kSafeDefaults) co_return Result<void>{};
+  auto proposal = replica_.propose(state::BeginTerm{.token = random_session(),
+                                                    .recoveries = log_->position().recoveries(),
+                                                    .was_cleared = clears_state_});
+  const Result<state::Reply> reply = co_await proposal;
+  co_return reply ? Result<void>{} : fail(reply.error());
+}
+
 void Core::follow() {
   leads_ = false;
   migration_.set_leads(false);
@@ -510,7 +579,10 @@ void Core::follow() {
 void Core::follow_migration() {
   const state::Migration& migration = replica_.migration();
   if (migration.revision != ports_revision_) move_ports();
-  const bool rests = !leads_ || migration.frozen() || (migrates_ && migration.revision == 0);
+  const state::Lineage& lineage = replica_.lineage();
+  if (!std::exchange(was_contradicted_, lineage.is_contradicted()) && was_contradicted_)
+    log(Level::error, "ctld.state_contradicted", {{"error", lineage.contradiction()}});
+  const bool rests = !leads_ || was_contradicted_ || migration.frozen() || (migrates_ && migration.revision == 0);
   const Work work = rests ? Work::none : migration.beside_slurm() ? Work::beside_slurm : Work::all;
   // After a reset of the time, the leader's own timers start again.
   const TimeS time_reset = rests ? time_reset_ : replica_.snapshot()->time_reset;
@@ -685,6 +757,8 @@ io::Task<Result<void>> Core::propose_configuration(bool at_start, std::shared_pt
 
 /// A newer format of the state has room for more of the configuration.
 io::Task<> Core::configure_again() {
+  auto beginning = begin_term();
+  (void)co_await beginning;  // or else the next leader does it
   auto configuring = propose_configuration(true, nullptr);
   if (const Result<void> done = co_await configuring; !done)
     log(Level::error, "ctld.configuration_refused", {{"error", done.error().text}});

@@ -59,10 +59,10 @@ struct Setup {
   std::string host;              ///< this machine, without the domain
   bool migrates = false;         ///< a slurmctld may run: a new cluster begins in mode shadow
   bool keeps_updates = false;    ///< -R: partitions and exceptions from power saving stay as scontrol left them
+  bool clears_state = false;     ///< -c
   // What no site sets, and the simulation does.
   replog::RaftOptions log;  ///< sizes of files and messages
-  replog::Wire log_wire = replog::Wire::own;
-  bool shares_files = true;  ///< StateSaveLocation is a folder apart from that of the log
+  replog::Wire log_wire = replog::Wire::identified;
 };
 
 std::unique_ptr<auth::Authenticator> make_authenticator(const Setup& setup, auth::Users& users);
@@ -74,8 +74,10 @@ class Core final : private ControllerProcess {
   using OnEnd = std::move_only_function<void(Result<void>)>;
   Core(io::Loop& loop, Setup setup, OnEnd on_end);
 
-  /// Listens for the other controllers. Errors: einval (members, secret), io (port).
-  Result<void> open();
+  /// Listens for the other controllers. Errors: einval (members, secret; a data directory that StateSaveLocation
+  /// contradicts), io (port).
+  /// reads_shared: StateSaveLocation exists and responds, and is compared with the data directory.
+  Result<void> open(bool reads_shared);
   /// After open(): joins the others and returns when there is something to serve, and it is being served. Errors: what
   /// stopped the start, with the file, key or port at fault.
   io::Task<Result<void>> start();
@@ -133,9 +135,12 @@ class Core final : private ControllerProcess {
 
   bool alone() const { return membership_tracker_->is_alone(); }
   replog::RaftOptions raft_options();
+  Result<void> compare_with_shared();
+  bool leave_foreign_log(Error why, bool is_restored);
   Result<void> open_link();
   Error with_advice(Error error) const;
   io::Task<> configure_again();
+  io::Task<Result<void>> begin_term();
   void check_state_hashes();
   void follow_members();
   io::Task<> leave();
@@ -169,8 +174,8 @@ class Core final : private ControllerProcess {
   Membership membership_;
   const replog::RaftOptions log_sizes_;
   const replog::Wire log_wire_;
-  const bool shares_files_;
-  const bool keeps_updates_;
+  const bool keeps_updates_, clears_state_;
+  std::string doubt_;  // why this controller may only join a cluster that the others have
   OnEnd on_end_;
   std::function<void(const conf::Config&)> on_reread_;
   mutable auth::Users users_;
@@ -223,6 +228,7 @@ class Core final : private ControllerProcess {
   bool leaving_ = false;          // the leader removes this controller: it serves nobody any more
   bool stopping_ = false;
   bool stops_nodes_ = false;
+  bool was_contradicted_ = false;
 };
 
 }  // namespace flurm::ctld

@@ -87,6 +87,14 @@ io::Task<http::Response> reset_time(Core& core) {
   co_return control_done(fmt::format("the cluster's time was moved back by {} s", ahead_s));
 }
 
+io::Task<http::Response> accept_state(Core& core) {
+  auto proposal = core.replica().propose(state::AcceptState{});
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return control_failed(reply.error());
+  log(Level::warn, "ctld.state_accepted");
+  co_return control_done("the controllers' state now overrules the nodes; jobs that it lacks will be terminated");
+}
+
 io::Task<http::Response> set_trace(bool on) {
   trace_consensus(on);
   co_return control_done(on ? "logging all consensus events" : "consensus events follow the log level");
@@ -100,6 +108,7 @@ bool changes_cluster(std::string_view path) {
 
 void add_orders(Control& control, Core& core) {
   control.on("/api/cluster/reset-time", [&core](std::uint32_t, const Arguments&) { return reset_time(core); });
+  control.on("/api/cluster/accept-state", [&core](std::uint32_t, const Arguments&) { return accept_state(core); });
   control.on_audited("/api/drain", [&core](Audit audit, Arguments arguments) -> io::Task<http::Response> {
     std::string reason = arguments.text("reason");
     if (reason.size() > kReasonMax)

@@ -6,7 +6,8 @@
 
 namespace flurm::ctld {
 
-/// POST /api/drain {"reason"}, /api/resume, /api/cluster/reset-time, /api/backup and /api/slurm-conf (answered with the file).
+/// POST /api/drain {"reason"}, /api/resume, /api/cluster/reset-time, /api/cluster/accept-state, /api/backup and
+/// /api/slurm-conf (answered with the file).
 /// `core` must outlive `control`.
 void add_orders(Control& control, Core& core);
 

@@ -45,7 +45,9 @@
 #include "migrate/empty_start.hpp"
 #include "migrate/offline.hpp"
 #include "replica/restore.hpp"
+#include "replica/shared_options.hpp"
 #include "replicated_log/directory.hpp"
+#include "replicated_log/shared_directory.hpp"
 #include "state/format.hpp"
 #include "transport/members.hpp"
 
@@ -123,7 +125,7 @@ void note_migration(const std::string& data_dir, bool migrates) {
 /// The process around the controller: signals, files, the port for administrators.
 class Service {
  public:
-  Service(Setup setup, const ServiceOptions& options, daemon::Needs needs)
+  Service(Setup setup, const ServiceOptions& options, daemon::Needs needs, bool reads_shared)
       : options_(options),
         needs_(std::move(needs)),
         http_port_(setup.flurm_conf.http_port),
@@ -131,6 +133,7 @@ class Service {
         http_address_(setup.flurm_conf.http_address.empty() ? setup.membership.rpc_host : setup.flurm_conf.http_address),
         http_read_(setup.flurm_conf.http_read),
         data_dir_(setup.flurm_conf.ra_data_dir),
+        reads_shared_(reads_shared),
         cookie_(secret_to_pass_on(setup.flurm_conf)),
         core_(loop_, std::move(setup), [this](Result<void> result) { end(std::move(result)); }),
         control_(loop_, core_.authenticator(), core_.controller().slurm_user) {
@@ -181,9 +184,9 @@ class Service {
     loop_.stop();
   }
 
-  Result<void> clear_state() const {
+  Result<void> clear_state() {
     const std::size_t controllers = core_.membership().members.size();
-    if (controllers > 1 && !replog::directory_owner(data_dir_)) return {};
+    if (controllers > 1 && !replog::directory_owner(data_dir_)) return forget_cluster();
     if (controllers > 1)
       return fail(Errc::einval, "-c would clear only one of {} controllers: stop them all, and remove {} on each",
                   controllers, data_dir_);
@@ -194,14 +197,26 @@ class Service {
       if (error) break;
     }
     if (error) return fail(Errc::io, "cannot clear {}: {}", data_dir_, error.message());
-    return {};
+    return forget_cluster();
   }
 
-  /// Refuses to bootstrap a cluster over Slurm's unfinished jobs. Joining is safe: Slurm's files are stale then.
-  io::Task<Result<void>> protect_slurm_jobs() {
-    if (options_.clear_state || core_.began_migrating() || replog::directory_owner(data_dir_)) co_return Result<void>{};
-    Result<void> allowed = migrate::check_empty_start(core_.controller().config->state_save_location);
-    if (allowed || core_.membership().members.size() == 1) co_return allowed;
+  Result<void> forget_cluster() {
+    return reads_shared_ ? replog::forget_cluster(core_.controller().config->state_save_location) : Result<void>{};
+  }
+
+  /// Before the data directory is touched, because its age counts.
+  Result<void> check_slurms_jobs() {
+    if (options_.clear_state || core_.began_migrating() || !reads_shared_) return {};
+    const std::string& path = core_.controller().config->state_save_location;
+    std::vector<std::string> logs{data_dir_};
+    if (const std::string copy = shared_options(path, data_dir_, core_.membership()).own_copy; !copy.empty())
+      logs.push_back(path + "/" + copy);
+    return migrate::check_slurms_jobs(path, logs);
+  }
+
+  /// Refuses to start a cluster over Slurm's unfinished jobs. Joining is safe: Slurm's files are stale then.
+  io::Task<Result<void>> protect_slurm_jobs(Result<void> allowed) {
+    if (allowed) co_return allowed;
     auto searching = core_.membership_tracker().find_existing_cluster(kFindClusterMs);
     if (const bool found = co_await searching; found) co_return Result<void>{};
     allowed.error().text += " on every controller. To join an existing FLURM cluster, start its controllers first";
@@ -211,9 +226,15 @@ class Service {
   io::Task<Result<void>> start_steps() {
     if (options_.clear_state)
       if (Result<void> cleared = clear_state(); !cleared) co_return cleared;
+    // While Slurm has the cluster, a migration begins with an empty state, whatever an earlier one has left.
+    if (core_.began_migrating() && !replog::directory_owner(data_dir_) && reads_shared_ &&
+        !migrate::StateFolder(core_.controller().config->state_save_location).is_fenced())
+      if (Result<void> forgotten = forget_cluster(); !forgotten) co_return forgotten;
+    Result<void> spares_slurm = check_slurms_jobs();
+    if (!spares_slurm && core_.membership().members.size() == 1) co_return spares_slurm;
     daemon::notify_waiting("reading the Raft log", kReadingS);
-    if (Result<void> opened = core_.open(); !opened) co_return opened;
-    auto checking = protect_slurm_jobs();
+    if (Result<void> opened = core_.open(reads_shared_ && spares_slurm); !opened) co_return opened;
+    auto checking = protect_slurm_jobs(std::move(spares_slurm));
     if (Result<void> allowed = co_await checking; !allowed) co_return allowed;
     add_cluster_orders(control_, core_.cluster_orders());
     crash_recovery_.emplace(core_, control_, data_dir_);
@@ -413,6 +434,7 @@ class Service {
   std::string http_address_;
   conf::FlurmConf::HttpRead http_read_;
   std::string data_dir_;
+  bool reads_shared_;  // StateSaveLocation exists and responds
   std::string cookie_;
   io::Loop loop_;
   Core core_;
@@ -504,6 +526,8 @@ std::string data_dir(const Plan& plan) {
   return access(above.c_str(), W_OK) == 0 || access(plan.loaded.config->state_save_location.c_str(), W_OK) != 0 ? usual : other;
 }
 
+bool is_missing(const std::string& path) { return access(path.c_str(), F_OK) != 0 && errno == ENOENT; }
+
 /// What has to be there, and for whom, before the controller works.
 daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
   const conf::Config& config = *plan.loaded.config;
@@ -515,6 +539,8 @@ daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
                       .level = daemon::level_of(config.slurmctld_debug, options.manner.verbose),
                       .pid_file = config.slurmctld_pidfile,
                       .folders = {{plan.flurm_conf.ra_data_dir, "RaDataDir in flurm.conf", 0700}}};
+  if (geteuid() == 0 && !plan.skips_state_save_location && is_missing(config.state_save_location))
+    needs.folders.push_back({config.state_save_location, "StateSaveLocation", 0755});
   take_log_settings(needs, config, plan.migrates);
   for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i)
     needs.ports.push_back({plan.membership.rpc_host, static_cast<std::uint16_t>(config.slurmctld_port + i)});
@@ -564,7 +590,7 @@ Result<void> restore(const ServiceOptions& options, const Plan& plan) {
   RestoreRequest request{.holds = options.holds, .dry_run = true};
   FLURM_TRY(request.next_job_id, positive_option<std::uint32_t>("--next-job-id", options.next_job_id));
   const auto attempt = [&] {
-    return restore_backup(backup, plan.loaded.config->cluster_name, plan.flurm_conf, plan.membership, request);
+    return restore_backup(backup, *plan.loaded.config, plan.flurm_conf, plan.membership, request);
   };
   FLURM_TRY(std::string restored, attempt());  // a backup that is refused leaves no directory
   if (!options.dry_run) {
@@ -609,6 +635,7 @@ Result<void> run_service(const ServiceOptions& options) {
               .node_group = plan.node_user.gid,
               .host = short_host_name(), .migrates = plan.migrates};
   setup.keeps_updates = options.keeps_updates;
+  setup.clears_state = options.clear_state;
   if (options.checks_migration) {
     FLURM_TRY_VOID(daemon::become(needs));
     return print_migration_check(setup);
@@ -625,8 +652,9 @@ Result<void> run_service(const ServiceOptions& options) {
   if (!needs.log_file.empty()) log_diagnostics(setup.loaded.diagnostics);  // so far only on standard error
   umask(0022);
   log(Level::info, "ctld.data_dir", {{"folder", setup.flurm_conf.ra_data_dir}});
+  const bool reads_shared = !plan.skips_state_save_location && !is_missing(setup.loaded.config->state_save_location);
   // Left alone at the end: what still waits for the answer of a node refers to it.
-  auto* service = new Service(std::move(setup), options, needs);
+  auto* service = new Service(std::move(setup), options, needs, reads_shared);
   Result<void> ended = service->run();
   if (ended && service->successor()) ended = fail(give_way_to(*service->successor()));
   daemon::end(needs);

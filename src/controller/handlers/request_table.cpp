@@ -187,6 +187,11 @@ bool needs_current_state(const Call& call) {
   return request.is<wire::NodeInfoSingle>() && request.as<wire::NodeInfoSingle>().show_flags & wire::kShowCurrent;
 }
 
+bool is_about_lost_job(Controller& c, const Call& call) {
+  return c.replica.lineage().is_contradicted() ||
+         (call.type == MsgType::REQUEST_COMPLETE_BATCH_SCRIPT && state::is_unused(*c.replica.snapshot()));
+}
+
 /// A stale state cannot tell that a job does not exist, and clients take that error for the job's end.
 Answer read_stale_state(Controller& c, const Call& call, Read read) {
   Answer answer = read(c, call);
@@ -239,6 +244,9 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
         {{"type", wire::msg_type_name(call.type)}, {"uid", call.uid}, {"peer", call.peer}});
     co_return rc_answer(call, route.refusal);
   }
+  // A node forgets what was answered, and the right state may need it. Its registration shows which state that is.
+  if (route.of == Of::node && call.type != MsgType::MESSAGE_NODE_REGISTRATION_STATUS && is_about_lost_job(controller, call))
+    co_return Answer::none();
   if (route.of != Of::process) replace_sluids(controller, call);
   if (auto elsewhere = redirect(controller, call)) co_return std::move(*elsewhere);
   if (const AuditRule rule = audit_rule(call.type, route.changes); rule != AuditRule::never) {

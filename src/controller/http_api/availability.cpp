@@ -153,6 +153,7 @@ class AvailabilityReport {
     };
     remark(answers.empty(), "No partition is open to you.");
     remark(!sees_nodes, "Only operators can see what is free (PrivateData=nodes).");
+    remark(state_.lineage.is_contradicted(), "At present, " + state_.lineage.contradiction() + ".");
     remark(state_.drain.on, "At present, " + state_.drain.text() + ".");
     remark(options_.job.reservation.has_value(), "What is free, and the largest jobs, are without the reservation.");
     remark(!options_.ignored.empty(), fmt::format("Not considered: {}.", fmt::join(options_.ignored, ", ")));

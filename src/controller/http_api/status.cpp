@@ -60,6 +60,7 @@ std::vector<health::Problem> health_problems(const Observed& now) {
   std::vector<health::Problem> all = process.problems;
   if (process.leader.empty()) all.push_back({"no leader is elected", unhealthy});
   if (!process.serves) all.push_back({process.name + " is not serving clients", unhealthy});
+  if (state.lineage.is_contradicted()) all.push_back({state.lineage.contradiction(), unhealthy});
   for (const std::string& name : process.unreached) all.push_back({"controller " + name + " is unreachable"});
   const health::Problem no_accounting{"the accounting daemon is unreachable"};  // AccountingLink adds it after a delay
   if (process.lacks_accounting && std::ranges::count(all, no_accounting) == 0) all.push_back(no_accounting);

@@ -47,16 +47,34 @@ rpc::CallOptions Delivery::node_options() const {
   return options;
 }
 
-io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, io::SharedBytes body,
+io::Task<Result<Errc>> Delivery::order(const model::Node& node, wire::MsgType type, io::SharedBytes body,
                                        std::uint16_t version) {
+  return send_order(node_address(node), runs_slurmd(node) ? std::nullopt : std::optional(node.id), type, std::move(body),
+                    version);
+}
+
+io::Task<Result<Errc>> Delivery::send_order(rpc::Address node, std::optional<model::NodeId> id, wire::MsgType type,
+                                            io::SharedBytes body, std::uint16_t version) {
   auto turn = node_gate_.enter();
   co_await turn;
+  Result<void> admitted;
+  if (id && stamps_.needs_check(*id)) {
+    auto checking = stamps_.check(*id);
+    admitted = co_await checking;
+  }
+  if (context_.replica.lineage().is_contradicted())
+    admitted = fail(Errc::communications_connection, "the controllers' state is out of date");
+  if (!admitted) {
+    node_gate_.leave();
+    co_return fail(admitted.error());
+  }
   const auto ticket = unanswered_.sent(node.text());
   auto call = courier_.call(node, type, std::move(body), version, node_options());
   const Result<rpc::Response> response = co_await call;
   unanswered_.ended(ticket, response && was_heard(*response));
   node_gate_.leave();
   if (!response) co_return std::unexpected(response.error());
+  if (id) stamps_.renew(*id);
   if (const Result<void> heard = was_heard(*response); !heard)
     co_return fail(Errc::access_denied, "{}", heard.error().text);  // unlike any other error, this proves non-delivery
   if (response->is<wire::ReturnCode>()) co_return static_cast<Errc>(response->as<wire::ReturnCode>().return_code);
@@ -90,7 +108,7 @@ io::Task<Result<rpc::Response>> Delivery::ask_in_any_version(rpc::Address node, 
 }
 
 io::Task<> Delivery::tell(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version) {
-  auto ordering = order(node, type, io::share(std::move(body)), version);
+  auto ordering = send_order(node, std::nullopt, type, io::share(std::move(body)), version);
   const Result<Errc> answered = co_await ordering;
   if (!answered)
     log(Level::warn, "node.not_told",

@@ -1,15 +1,18 @@
 // leader/delivery.hpp — messages of the controller to the daemons of nodes, and to users' srun and salloc.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "codec/pack.hpp"
 #include "io/gate.hpp"
 #include "leader/controller_context.hpp"
+#include "leader/node_stamps.hpp"
 #include "leader/unanswered_orders.hpp"
 #include "model/node.hpp"
 #include "rpc/client.hpp"
 #include "rpc/courier.hpp"
+#include "wire/cluster_stamp.hpp"
 
 namespace flurm::ctld {
 
@@ -39,11 +42,12 @@ class Delivery {
         client_gate_(context.loop, {.each_user = 64, .all = 1024}) {}
 
   /// An order to a node's daemon: its return code, or why there is none. The message may arrive twice.
-  io::Task<Result<Errc>> order(rpc::Address node, wire::MsgType type, io::SharedBytes body, std::uint16_t version);
+  /// A node whose stamp contradicts the state gets none, as if it were unreachable.
+  io::Task<Result<Errc>> order(const model::Node& node, wire::MsgType type, io::SharedBytes body, std::uint16_t version);
   template <class M>
   io::Task<Result<Errc>> order(const model::Node& node, wire::MsgType type, const M& message) {
     const std::uint16_t version = node_version(node);
-    return order(node_address(node), type, io::share(codec::pack(message, version)), version);
+    return order(node, type, io::share(codec::pack(message, version)), version);
   }
 
   /// A question to a node's daemon, and its answer. Whoever asks many nodes lets some of them pass at a time.
@@ -64,10 +68,16 @@ class Delivery {
   /// As `scontrol notify`: to the job's srun or salloc, or into the output of its script. False: it has neither.
   bool notify_owner(const state::ClusterState& state, const model::Job& job, const std::string& text);
 
+  /// See NodeStamps::survey().
+  io::Task<> survey_stamps() { return stamps_.survey(); }
+
   rpc::CallOptions node_options() const;
   UnansweredOrders& unanswered() { return unanswered_; }
 
  private:
+  /// `id`: of a node whose stamp counts.
+  io::Task<Result<Errc>> send_order(rpc::Address node, std::optional<model::NodeId> id, wire::MsgType type,
+                                    io::SharedBytes body, std::uint16_t version);
   io::Task<Result<rpc::Response>> ask_in_any_version(rpc::Address node, wire::MsgType type);
 
   ControllerContext& context_;
@@ -75,6 +85,10 @@ class Delivery {
   rpc::Courier courier_;
   std::uint32_t node_user_;
   UnansweredOrders unanswered_;
+  NodeStamps stamps_{context_, [this](const model::Node& node, std::string body) {
+                       return courier_.call(node_address(node), wire::kClusterStamp, std::move(body), node_version(node),
+                                            node_options());
+                     }};
   io::Gate node_gate_;
   io::FairGate client_gate_;  // a client that its user has stopped keeps its place for seconds
 };

@@ -289,7 +289,7 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
   Result<Errc> answered = fail(Errc::error);
   if (body) {
     auto ordering =
-        delivery_.order(node_address(*node), wire::MsgType::REQUEST_BATCH_JOB_LAUNCH, std::move(*body), version);
+        delivery_.order(*node, wire::MsgType::REQUEST_BATCH_JOB_LAUNCH, std::move(*body), version);
     answered = co_await ordering;
   } else {
     answered = std::unexpected(body.error());
@@ -398,7 +398,7 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   Result<Errc> answered = body ? Result<Errc>(Errc::success) : Result<Errc>(std::unexpected(body.error()));
   if (body) {
     auto ordering =
-        delivery_.order(node_address(*node), wire::MsgType::REQUEST_LAUNCH_PROLOG, std::move(*body), version);
+        delivery_.order(*node, wire::MsgType::REQUEST_LAUNCH_PROLOG, std::move(*body), version);
     answered = co_await ordering;
   }
   if (answered && *answered == Errc::node_credential_revoked && refusals < kRevokedTries) {
@@ -481,7 +481,7 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
     order.keep(state->now, version, body);
   }
   const Effect::End end = effect.as<state::effect::EndJob>().end;
-  auto ordering = delivery_.order(node_address(*node), end_type(end), std::move(body), version);
+  auto ordering = delivery_.order(*node, end_type(end), std::move(body), version);
   const Result<Errc> answered = co_await ordering;
   const bool nothing_there = answered && *answered == Errc::kill_job_already_complete;
   // A job that never started need not wait for a node that cannot confirm it.

@@ -12,7 +12,8 @@ namespace {
 using cluster::get;
 using cluster::put;
 
-// u8 flags, u64 each: term, applied, stored, u8 count; for each member u64 id, u8 votes, u16 length, the address
+// u8 flags, u64 each: term, applied, stored, u8 count; for each member u64 id, u8 votes, u16 length, the address;
+// then the text of the identity, if it has one
 constexpr std::size_t kHeadBytes = 26, kMemberBytes = 11;
 constexpr unsigned kLeads = 1, kSettled = 2;
 
@@ -50,7 +51,7 @@ const replog::Member* LogFacts::find(std::uint64_t id) const {
 
 LogFacts facts_of(const replog::Log& log) {
   const replog::Position at = log.position();
-  return {log.leads(), log.has_settled(), at.term, at.applied, at.stored, log.members()};
+  return {log.leads(), log.has_settled(), at.term, at.applied, at.stored, log.members(), log.identity()};
 }
 
 std::string pack(const LogFacts& facts) {
@@ -64,6 +65,7 @@ std::string pack(const LogFacts& facts) {
     put(out, static_cast<std::uint16_t>(member.address.size()));
     out += member.address;
   }
+  if (facts.identity) out += facts.identity->text();
   return out;
 }
 
@@ -85,6 +87,7 @@ Result<LogFacts> unpack_facts(std::string_view bytes) {
         {get<std::uint64_t>(rest, 0), std::string(rest.substr(kMemberBytes, length)), get<std::uint8_t>(rest, 8) != 0});
     rest.remove_prefix(kMemberBytes + length);
   }
+  facts.identity = replog::Identity::parse(rest);
   return facts;
 }
 

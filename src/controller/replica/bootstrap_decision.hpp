@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,7 @@ struct LogFacts {
   bool settled = true;                              ///< no change of the members is under way
   std::uint64_t term = 0, applied = 0, stored = 0;  ///< as replog::Position
   std::vector<replog::Member> members;              ///< as its log has them
+  std::optional<replog::Identity> identity{};       ///< as replog::Log::identity()
   bool operator==(const LogFacts&) const = default;
 
   const replog::Member* find(std::uint64_t id) const;

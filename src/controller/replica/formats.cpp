@@ -71,19 +71,25 @@ io::Task<Versions> Formats::versions() {
 
 void Formats::start() { io::spawn(lead(++leadership_epoch_)); }
 
+io::Task<bool> Formats::raise() {
+  const std::uint64_t epoch = leadership_epoch_;
+  auto asking = versions();
+  const Versions all = co_await asking;
+  std::uint16_t common = own_.newest;
+  for (const MemberVersion& member : all.members) common = std::min(common, member.formats.newest);
+  if (epoch != leadership_epoch_ || common <= replica_.format()) co_return false;
+  auto proposing = replica_.propose(state::UseFormat{common});
+  const Result<state::Reply> used = co_await proposing;
+  if (used) log(Level::info, "cluster.format", {{"in_use", common}});
+  co_return used.has_value();
+}
+
 io::Task<> Formats::lead(std::uint64_t epoch) {
   while (epoch == leadership_epoch_ && replica_.format() < own_.newest) {
-    auto asking = versions();
-    const Versions all = co_await asking;
-    if (epoch != leadership_epoch_) co_return;
-    std::uint16_t common = own_.newest;
-    for (const MemberVersion& member : all.members) common = std::min(common, member.formats.newest);
-    if (common > replica_.format()) {
-      auto proposing = replica_.propose(state::UseFormat{common});
-      const Result<state::Reply> used = co_await proposing;
-      if (used) log(Level::info, "cluster.format", {{"in_use", common}});
-      if (used && raised_) raised_();
-      if (used) continue;
+    auto raising = raise();
+    if (const bool is_raised = co_await raising; is_raised) {
+      if (raised_) raised_();
+      continue;
     }
     auto pause = io::sleep(loop_, kLookAgainMs);
     co_await pause;

@@ -41,6 +41,8 @@ class Formats {
   Formats(io::Loop& loop, cluster::Link& link, Replica& replica, std::string version, std::uint16_t newest);
 
   void start();
+  /// One attempt, which does not call on_raised(). False: the format stays.
+  io::Task<bool> raise();
   void stop() { ++leadership_epoch_; }
   /// Called when this member has brought a newer one into use.
   void on_raised(std::function<void()> fn) { raised_ = std::move(fn); }

@@ -58,9 +58,21 @@ io::Task<std::map<std::uint64_t, LogFacts>> MembershipTracker::ask_all() {
   for (auto& [id, answer] : answers) {
     auto waiting = answer.wait(io::Deadline::in_ms(kAskMs + 100));
     Result<Result<LogFacts>> facts = co_await waiting;
-    if (facts && *facts) told.emplace(id, std::move(**facts));
+    if (facts && *facts && belongs_here(**facts)) told.emplace(id, std::move(**facts));
   }
   co_return told;
+}
+
+bool MembershipTracker::belongs_here(const LogFacts& facts) {
+  const std::optional<replog::Identity> own = log_.identity();
+  if (!own || !facts.identity || own->matches(*facts.identity)) return true;
+  if (!facts.leads || log_.leader() != 0 || !foreign_ || stopping_) return false;
+  const std::string why = fmt::format(
+      "this controller has the state of cluster {}, but the others serve cluster {}: its data directory is from another "
+      "cluster, or from before a restore",
+      own->text(), facts.identity->text());
+  has_dropped_log_ = foreign_({Errc::corrupt, why}, facts.identity->origin != 0);
+  return has_dropped_log_;
 }
 
 io::Task<bool> MembershipTracker::find_existing_cluster(std::uint64_t timeout_ms) {
@@ -77,15 +89,22 @@ io::Task<bool> MembershipTracker::find_existing_cluster(std::uint64_t timeout_ms
   co_return false;
 }
 
-io::Task<bool> MembershipTracker::wait_to_begin(bool has_log) {
+io::Task<bool> MembershipTracker::wait_to_begin(bool has_log, std::string doubt) {
   // Until it is opened, a log looks empty, and controllers without one would bootstrap a second cluster.
-  blocks_bootstrap_ = has_log;
+  blocks_bootstrap_ = has_log || !doubt.empty();
   if (configured_.size() == 1) co_return !stopping_;
   const std::uint64_t since_ms = io::monotonic_ms();
   for (std::uint64_t tell_at_ms = since_ms + kTellFirstMs; !stopping_;) {
     auto asking = ask_all();
     const std::map<std::uint64_t, LogFacts> told = co_await asking;
+    if (std::exchange(has_dropped_log_, false)) blocks_bootstrap_ = has_log = false;
     BootstrapDecision decision = decide_bootstrap(self_, has_log, told, configured_.size());
+    if (!doubt.empty()) {
+      const bool is_settled = std::ranges::any_of(
+          told, [&](const auto& each) { return has_log ? each.second.leads : each.second.stored > 1; });
+      if (!is_settled) decision = {BootstrapDecision::How::wait, "a controller with the right state: " + doubt};
+      blocks_bootstrap_ = has_log || !is_settled;
+    }
     is_stranger_ = decision.is_stranger;
     const bool patient = has_log && told.empty() && io::monotonic_ms() - since_ms < kHearsayMs;
     if (decision.how != BootstrapDecision::How::wait && !patient) {

@@ -38,6 +38,7 @@ class Replica final : public replog::Machine {
   /// Changes as entries are applied.
   const state::Migration& migration() const { return state_.migration; }
   const fed::Federation& federation() const { return state_.federation; }
+  const state::Lineage& lineage() const { return state_.lineage; }
   const state::audit::Trail& audit_trail() const { return state_.audit_trail; }
   /// The state after everything applied so far. Cheap; keep it as long as you like, on any thread.
   Snapshot snapshot();
@@ -71,6 +72,7 @@ class Replica final : public replog::Machine {
   replog::SnapshotJob take_snapshot() override;
   Result<void> restore(std::uint64_t index, std::string_view snapshot) override;
   std::size_t records() const override { return state_.jobs.size(); }
+  replog::Identity identity() const override { return {.origin = state_.lineage.origin, .id = state_.lineage.id}; }
 
  private:
   io::Task<Result<Committed>> commit_encoded(std::string entry);

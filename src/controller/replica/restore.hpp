@@ -17,7 +17,7 @@ struct RestoreRequest {
 
 /// The members are those that the configuration names now. Returns what was restored, for people. Errors: corrupt (the
 /// backup; also a format that this release does not know), einval (there is a log already; another cluster's backup), io.
-Result<std::string> restore_backup(std::string_view backup, const std::string& cluster_name,
+Result<std::string> restore_backup(std::string_view backup, const conf::Config& config,
                                    const conf::FlurmConf& flurm_conf, const Membership& membership,
                                    const RestoreRequest& request);
 

@@ -122,7 +122,7 @@ void TieBreaker::look() {
     again_at_ms_ = now_ms + kTieAgainMs;
     log(Level::warn, "cluster.alone",
         {{"without", other.member.name},
-         {"effect", "new jobs are stored on one disk only until the other controller returns"}});
+         {"effect", "new jobs are stored on this disk and in StateSaveLocation until the other controller returns"}});
   } else if (has_ticket() && ticket_.is_shared && !needs_replacement) {
     // Where both start together, each gives the other a moment to be reached.
     const bool is_gone = !other.connected && (!other.version.empty() || now_ms - led_at_ms_ >= kTieAgainMs);

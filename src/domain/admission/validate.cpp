@@ -107,6 +107,7 @@ void store_gpu_defaults(model::JobRequest& request, const model::Partition& part
 
 Result<void> within_rights(const state::ClusterState& state, wire::JobDesc& desc, bool is_operator,
                            bool is_administrator) {
+  if (state.lineage.is_contradicted()) return fail(Errc::submissions_disabled, "{}", state.lineage.contradiction());
   if (state.drain.on) return fail(Errc::submissions_disabled, "{}", state.drain.text());
   if (!is_operator) {
     if (desc.priority != 0) desc.priority = kNoVal32;

@@ -250,6 +250,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("user_failures", Table<model::UserFailures>{s.user_failures, failing}, codec::since(model::kJudgesNodes));
   ar("node_checks_since", s.node_checks_since, codec::since(model::kJudgesNodes));
   ar("goodput", s.goodput, codec::since(model::kJudgesNodes));
+  ar("lineage", s.lineage, codec::since(model::kSafeDefaults));
 }
 
 std::string ClusterState::licenses() const {

@@ -32,6 +32,7 @@
 #include "state/dependency_watch.hpp"
 #include "state/effect.hpp"
 #include "state/goodput.hpp"
+#include "state/lineage.hpp"
 #include "state/migration.hpp"
 #include "state/report.hpp"
 #include "state/session.hpp"
@@ -103,6 +104,7 @@ struct ClusterState {
   Drain drain;
   Migration migration;
   Restored restored;
+  Lineage lineage;
   fed::Federation federation;
   std::string license_deficits;  // remote licenses of our share that are in use elsewhere, as a list of licenses
   Totals totals;

@@ -22,6 +22,7 @@
 #include "model/step.hpp"
 #include "model/trigger.hpp"
 #include "state/audit/trail.hpp"
+#include "state/lineage.hpp"
 #include "state/migration.hpp"
 #include "state/session.hpp"
 #include "state/sign_ins.hpp"
@@ -622,7 +623,8 @@ using CommandKinds =
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
-                 RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled, ActOnNodes, IdleGpusJudged>;
+                 RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled, ActOnNodes, IdleGpusJudged,
+                 BeginTerm, ContradictState, AcceptState>;
 
 namespace detail {
 

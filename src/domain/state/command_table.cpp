@@ -88,6 +88,9 @@ constexpr std::array kCommandTable = {
     declare<JobStalled>("JobStalled", model::kRecoversJobs),
     declare<ActOnNodes>("ActOnNodes", model::kJudgesNodes),
     declare<IdleGpusJudged>("IdleGpusJudged", model::kJudgesNodes),
+    declare<BeginTerm>("BeginTerm", model::kSafeDefaults),
+    declare<ContradictState>("ContradictState", model::kSafeDefaults),
+    declare<AcceptState>("AcceptState", model::kSafeDefaults),
 };
 
 consteval bool declares_every_command() {

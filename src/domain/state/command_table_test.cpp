@@ -82,6 +82,9 @@ constexpr std::string_view kGoldenCommands = R"(
 69 JobStalled 20
 70 ActOnNodes 21
 71 IdleGpusJudged 21
+72 BeginTerm 22
+73 ContradictState 22
+74 AcceptState 22
 )";
 
 struct ReleasedCommands {

@@ -104,6 +104,7 @@ std::span<const Feature> features() {
     features.push_back({kResetsTime, "reset-time"});
     features.push_back({model::kRecoversJobs, "retries"});
     features.push_back({model::kJudgesNodes, "quarantines and goodput"});
+    features.push_back({model::kSafeDefaults, "cluster identity"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

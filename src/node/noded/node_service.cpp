@@ -19,6 +19,7 @@
 #include "noded/supervisors/adopted_step.hpp"
 #include "noded/supervisors/step_accounting.hpp"
 #include "rpc/forward.hpp"
+#include "wire/cluster_stamp.hpp"
 #include "wire/k12.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/job_memory.hpp"
@@ -169,6 +170,12 @@ io::Task<Reply> NodeService::handle(Request request) {
     co_return co_await monitoring;
   }
   if (request.type() == wire::kUnsafeSettings) co_return permissions_.respond(request);
+  if (request.type() == wire::kClusterStamp) {
+    if (!node_.may_command(request.identity.uid)) co_return Reply::rc(Errc::user_id_missing, version);
+    auto finding_jobs = until_started();
+    co_await finding_jobs;
+    co_return node_.stamp.respond(request, !node_.jobs.all().empty());
+  }
   const auto route = routes().find(request.type());
   if (route == routes().end()) {
     log(Level::info, "noded.unknown_request", {{"type", rpc::type_text(request.type())}, {"peer", request.peer}});

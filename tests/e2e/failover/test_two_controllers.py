@@ -8,6 +8,7 @@ import os
 import pathlib
 import random
 import re
+import shutil
 import signal
 import subprocess
 import threading
@@ -178,16 +179,30 @@ class TwoControllers(unittest.TestCase):
             wait_for(lambda: self.shared + " is not responding" in self.c.log(other(leader)), 60, "the cause")
         self.submit(other(leader))
 
-    def test_one_that_has_missed_jobs_waits_for_the_other(self):
+    def test_one_that_has_missed_jobs_takes_them_from_the_others_copy(self):
         start = self.kill_to_start_by_hand("ctl1")
         self.submit("ctl2")
-        kill(self.c.pid("ctl2"))
+        frozen = self.c.pid("ctl2")
+        os.kill(frozen, signal.SIGSTOP)
         pid = start()
-        wait_for(lambda: "cluster.tie_lost" in self.c.log("ctl1"), 60, "the word that it waits")
-        self.check_refuses("ctl1")
-        kill(pid)
-        self.c.up()
         self.submit("ctl1")
+        self.assertIn("cluster.took_over", self.c.log("ctl1"))
+        self.assertCountEqual(self.at("ctl1", "squeue", "-ho%i").stdout.split(), self.jobs)
+        # The other one does not go on from its own log, which now lacks a job.
+        kill(pid)
+        os.kill(frozen, signal.SIGCONT)
+        self.submit("ctl2")
+        start()
+        self.paired()
+        self.check_jobs()
+
+    def test_both_lose_their_disks(self):
+        self.submit("ctl1")
+        self.c.down()
+        for note in glob.glob(self.c.dir + "/**/tie-breaker", recursive=True):
+            shutil.rmtree(os.path.dirname(note))
+        self.c.up()
+        self.submit("ctl2")
         self.check_jobs()
 
     def test_one_that_has_lost_its_vote_can_be_recovered(self):

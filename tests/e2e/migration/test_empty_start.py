@@ -41,6 +41,7 @@ class OneController(StoppedSlurm):
         # Slurm's files are stale from now on. They only matter to a controller that has lost its state.
         site.stop("flurmctld")
         shutil.rmtree(site.state_dir + "/flurm-migration")
+        shutil.rmtree(site.state_dir + "/flurm-copy")
         self.assertIn("correct RaDataDir", site.refused(f"FLURM_RA_DATA_DIR={site.dir}/flurm/other", "flurmctld"))
         site.start("flurmctld")
         self.assertEqual(site.state(held), "PENDING")
@@ -53,6 +54,22 @@ class OneController(StoppedSlurm):
             self.site.start("flurmctld", *options)
             self.assertEqual(self.site.squeue("%i"), [])
             self.site.stop("flurmctld")
+
+    def test_the_state_of_an_earlier_trial_is_refused(self):
+        site = self.site
+        self.finish_job()
+        site.stop("slurmctld")
+        site.start("flurmctld")
+        wait_for(Path(site.state_dir, "flurm-copy/flurm-log").exists, 20, "the copy")
+        site.stop("flurmctld")
+        site.start("slurmctld")
+        held = site.submit("--hold")
+        site.stop("slurmctld")
+        for _ in range(2):  # with the data directory, and then with only its copy
+            self.assertRegex(site.refused("flurmctld"), "slurmctld has run since.*" + REMEDIES)
+            shutil.rmtree(site.dir + "/flurm/ra")
+        site.migrate("take-over")
+        self.assertEqual(site.squeue("%i"), [[held]])
 
     def test_only_the_backup_of_the_job_state_is_left(self):
         self.site.stop("slurmctld")

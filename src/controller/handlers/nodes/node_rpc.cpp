@@ -258,6 +258,14 @@ Answer registration_response(const conf::Config& config, const Call& call, const
                 wire::NodeRegistrationResponse{.tres_list = counted_tres(config), .node_name = name});
 }
 
+state::NodeEvidence evidence_in(const wire::NodeRegistrationStatus& status) {
+  state::NodeEvidence evidence{.node = status.node_name,
+                               .stamp = status.dynamic_feature.substr(0, wire::kClusterStampBytesMax),
+                               .has_jobs = !status.step_id.empty()};
+  for (const wire::StepId& step : status.step_id) evidence.jobs.push_back(step.job_id);
+  return evidence;
+}
+
 void compare_configuration(const conf::Config& config, const wire::NodeRegistrationStatus& status) {
   constexpr std::uint64_t kNoConfHash = 1U << 5;
   if (status.hash_val != kNoVal32 && status.hash_val != config.hash_val && !(config.debug_flags & kNoConfHash))
@@ -288,6 +296,9 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     log(Level::warn, "node.unknown", {{"node", status->node_name}, {"peer", call.peer}});
     co_return rc_answer(call, Errc::invalid_node_name);
   }
+  auto admitting = admit_node(c, evidence_in(*status));
+  if (const Result<void> admitted = co_await admitting; !admitted) co_return Answer::none();  // it tries again
+  snapshot = c.replica.snapshot();
   // First, because with the registration the jobs that wait for the node are sent to it.
   if (auto moved = cloud_address(*c.config, snapshot->node(status->node_name), *status, call.peer)) {
     auto moving = c.replica.propose(std::move(*moved));

@@ -13,6 +13,7 @@
 #include "exec/identity.hpp"
 #include "io/process.hpp"
 #include "noded/context/activity.hpp"
+#include "noded/context/cluster_stamp.hpp"
 #include "noded/context/cluster_tres.hpp"
 #include "noded/context/cred_state.hpp"
 #include "noded/context/ended_jobs.hpp"
@@ -101,6 +102,7 @@ struct NodeContext {
   JobHelpers helpers{loop, children};
   NodeDevices devices{loop, children, setup};
   ClusterTres tres{setup.settings.spool_directory};
+  ClusterStamp stamp{setup.settings.spool_directory};
   exec::EnergyMeter energy{"", 0};
   Activity activity{loop};
   RunningScripts scripts{loop, setup.settings.spool_directory};

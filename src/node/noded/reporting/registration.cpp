@@ -39,6 +39,7 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
     m.dynamic_type = wire::NodeRegistrationStatus::comes_by_itself;
     m.dynamic_conf = setup.dynamic_line;
   }
+  m.dynamic_feature = node_.stamp.text();
   m.extra = setup.instance.extra;
   m.instance_id = setup.instance.instance_id;
   m.instance_type = setup.instance.instance_type;

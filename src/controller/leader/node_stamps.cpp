@@ -1,0 +1,147 @@
+// leader/node_stamps.cpp — see node_stamps.hpp.
+#include "leader/node_stamps.hpp"
+
+#include "io/await.hpp"
+#include "io/clock.hpp"
+#include "io/event.hpp"
+#include "io/timer.hpp"
+#include "leader/delivery.hpp"
+#include "replica/leader_proxy.hpp"
+#include "wire/cluster_stamp.hpp"
+#include "wire/msg/return_code.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+constexpr std::uint64_t kVerdictMs = 3000, kRenewalMs = 2000, kSurveyMs = 1000;
+constexpr std::size_t kSurveyWidth = 32;
+constexpr const char* kForeignJobs = "Runs jobs that this cluster did not start; 'flurm cluster accept-state' terminates them";
+
+io::Task<> drain_foreign_node(ControllerContext& context, std::string name) {
+  const auto state = context.replica.snapshot();
+  const model::Node* node = state->node(name);
+  if (!node || node->has(model::node_flag::drain)) co_return;
+  log(Level::error, "node.foreign_jobs", {{"node", name}});
+  state::UpdateNodes drain;
+  drain.nodes = {node->id};
+  drain.uid = state->settings.slurm_user;
+  drain.state = model::node_flag::drain;
+  drain.reason = kForeignJobs;
+  auto draining = context.replica.propose(std::move(drain));
+  (void)co_await draining;  // the node stays without orders in any case
+}
+
+}  // namespace
+
+io::Task<Result<void>> admit_node(ControllerContext& context, state::NodeEvidence evidence) {
+  using enum state::NodeVerdict;
+  if (judge_node(*context.replica.snapshot(), evidence) == agrees) co_return Result<void>();
+  FLURM_AWAIT_VOID(context.replica.leader_proxy().fence(io::Deadline::in_ms(kVerdictMs)));
+  const state::NodeVerdict verdict = judge_node(*context.replica.snapshot(), evidence);
+  if (verdict == agrees) co_return Result<void>();
+  const std::string name = evidence.node;
+  if (verdict == foreign_jobs) {
+    auto draining = drain_foreign_node(context, name);
+    co_await draining;
+    co_return fail(Errc::communications_connection, "node {} runs jobs that this cluster did not start", name);
+  }
+  auto contradicting = context.replica.propose(state::ContradictState{std::move(evidence)});
+  const Result<state::Reply> reply = co_await contradicting;
+  if (!reply) co_return fail(reply.error());
+  if (reply->code != Errc::success) co_return fail(Errc::eagain, "the state changed while node {} was checked", name);
+  co_return fail(Errc::communications_connection, "node {} has worked for another state of the cluster", name);
+}
+
+std::uint64_t NodeStamps::term() const {
+  const std::vector<state::Lineage::Term>& terms = context_.replica.lineage().terms;
+  return terms.empty() ? 0 : terms.back().token;
+}
+
+bool NodeStamps::needs_check(model::NodeId id) const {
+  if (term() == 0) return false;
+  const auto found = known_.find(id);
+  return found == known_.end() || found->second.term != term();
+}
+
+io::Task<Result<void>> NodeStamps::check(model::NodeId id) { return exchange(id, ""); }
+
+struct NodeStamps::Survey {
+  io::Event done;
+  std::vector<model::NodeId> left{};
+  std::size_t unchecked = 0;
+};
+
+io::Task<> NodeStamps::survey() {
+  const auto survey = std::make_shared<Survey>(Survey{io::Event(context_.loop)});
+  context_.replica.snapshot()->nodes.for_each([&](std::uint64_t, const auto& node) {
+    const bool may_respond = node->base != model::NodeBase::down && !node->asleep();
+    if (may_respond && !runs_slurmd(*node) && needs_check(node->id)) survey->left.push_back(node->id);
+    return true;
+  });
+  survey->unchecked = survey->left.size();
+  if (survey->unchecked == 0) co_return;
+  for (std::size_t i = 0; i < kSurveyWidth && !survey->left.empty(); ++i) io::spawn(take_part_in(survey));
+  auto waiting = survey->done.wait(io::Deadline::in_ms(kSurveyMs));
+  (void)co_await waiting;
+  survey->left.clear();
+}
+
+io::Task<> NodeStamps::take_part_in(std::shared_ptr<Survey> survey) {
+  while (!survey->left.empty()) {
+    const model::NodeId id = survey->left.back();
+    survey->left.pop_back();
+    auto checking = check(id);
+    (void)co_await checking;
+    if (--survey->unchecked == 0) survey->done.set({});
+  }
+}
+
+io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) {
+  const auto node = context_.replica.snapshot()->nodes.get(id);
+  if (!node) co_return fail(Errc::invalid_node_name);
+  const std::uint64_t asked_in = term();
+  auto sending = send_(*node, known_[id].stamp + "\n" + next);
+  const Result<rpc::Response> response = co_await sending;
+  if (!response) co_return fail(response.error());
+  if (const Result<void> heard = was_heard(*response); !heard)
+    co_return fail(Errc::access_denied, "{}", heard.error().text);
+  // Any other response is from a daemon without stamps, such as a slurmd that has not registered yet.
+  if (const std::string_view body = response->body(); response->type() == wire::kClusterStamp && !body.empty()) {
+    const std::string stamp(body.substr(1, wire::kClusterStampBytesMax));
+    auto admitting = admit_node(context_, {.node = node->config.name, .stamp = stamp, .has_jobs = body[0] == '1'});
+    const Result<void> admitted = co_await admitting;
+    known_[id].term = 0;
+    if (!admitted) co_return admitted;
+    known_[id].is_due |= !next.empty() && stamp != next;  // another controller has stamped it meanwhile
+    known_[id].stamp = stamp;
+  }
+  known_[id].term = asked_in;
+  co_return Result<void>();
+}
+
+void NodeStamps::renew(model::NodeId id) {
+  const auto found = known_.find(id);
+  if (found == known_.end() || found->second.term != term()) return;
+  found->second.is_due = true;
+  if (!std::exchange(found->second.is_renewing, true)) io::spawn(keep_renewing(id));
+}
+
+io::Task<> NodeStamps::keep_renewing(model::NodeId id) {
+  Known& known = known_[id];  // entries are never erased
+  while (known.is_due) {
+    if (const std::uint64_t now_ms = io::monotonic_ms(); now_ms < known.renew_at_ms) {
+      auto pause = io::sleep(context_.loop, known.renew_at_ms - now_ms);
+      co_await pause;
+    }
+    known.is_due = false;
+    known.renew_at_ms = io::monotonic_ms() + kRenewalMs;
+    const auto state = context_.replica.snapshot();
+    const model::Node* node = state->node(id);
+    if (!node || runs_slurmd(*node) || known.term != term() || state->lineage.is_contradicted()) break;
+    auto exchanging = exchange(id, stamp_of(*state));
+    (void)co_await exchanging;  // the next order tries again
+  }
+  known.is_renewing = false;
+}
+
+}  // namespace flurm::ctld

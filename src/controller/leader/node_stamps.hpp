@@ -1,0 +1,56 @@
+// leader/node_stamps.hpp — compares a node's stamp with the state before the node gets an order, and renews the stamp
+// afterwards (state/lineage.hpp).
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "io/task.hpp"
+#include "leader/controller_context.hpp"
+#include "rpc/client.hpp"
+#include "state/lineage.hpp"
+
+namespace flurm::ctld {
+
+/// Succeeds if the evidence agrees with the state. Otherwise it drains the node or stops the controllers' work.
+/// Errors: communications_connection; any other if no verdict could be reached.
+io::Task<Result<void>> admit_node(ControllerContext& context, state::NodeEvidence evidence);
+
+/// Loop thread only. Must outlive its calls.
+class NodeStamps {
+ public:
+  /// Sends wire::kClusterStamp with this body.
+  using Send = std::function<io::Task<Result<rpc::Response>>(const model::Node& node, std::string body)>;
+  NodeStamps(ControllerContext& context, Send send) : context_(context), send_(std::move(send)) {}
+
+  /// False once the node was admitted in the current term.
+  bool needs_check(model::NodeId id) const;
+  /// Errors: as admit_node(), and those of the request.
+  io::Task<Result<void>> check(model::NodeId id);
+  /// Checks as many nodes as respond within a second. Any of them may show that the state is outdated, which must be
+  /// known before a job starts on another one, or accounting is told anything.
+  io::Task<> survey();
+  /// Call after an order. The node gets a new stamp, at most one every two seconds.
+  void renew(model::NodeId id);
+
+ private:
+  struct Known {
+    std::uint64_t term = 0;  // in which it was admitted
+    std::string stamp;
+    std::uint64_t renew_at_ms = 0;
+    bool is_renewing = false, is_due = false;
+  };
+  struct Survey;
+  io::Task<> take_part_in(std::shared_ptr<Survey> survey);
+  io::Task<Result<void>> exchange(model::NodeId id, std::string next);
+  io::Task<> keep_renewing(model::NodeId id);
+  std::uint64_t term() const;
+
+  ControllerContext& context_;
+  Send send_;
+  std::map<model::NodeId, Known> known_;
+};
+
+}  // namespace flurm::ctld

@@ -1,0 +1,138 @@
+// state/lineage.cpp — see lineage.hpp.
+#include "state/lineage.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <sstream>
+
+#include "codec/archive.hpp"
+#include "fmt/format.h"
+#include "state/commands/handlers.hpp"
+#include "state/restore.hpp"
+
+namespace flurm::state {
+namespace {
+
+struct NodeStamp {
+  std::uint64_t id = 0, token = 0, sequence = 0;
+  TimeS time;
+};
+
+constexpr std::string_view kStampPrefix = "flurm-cluster";
+
+std::optional<NodeStamp> parse_stamp(const std::string& text) {
+  std::istringstream words(text);
+  std::string prefix;
+  NodeStamp stamp;
+  words >> prefix >> std::hex >> stamp.id >> stamp.token >> std::dec >> stamp.sequence >> stamp.time.v;
+  return words && prefix == kStampPrefix ? std::optional(stamp) : std::nullopt;
+}
+
+bool is_in_history(const ClusterState& state, const NodeStamp& stamp) {
+  const std::vector<Lineage::Term>& terms = state.lineage.terms;
+  const auto term = std::ranges::find(terms, stamp.token, &Lineage::Term::token);
+  if (term == terms.end()) return terms.size() == Lineage::kTermsMax && stamp.sequence < terms.front().first_sequence;
+  return term + 1 == terms.end() ? stamp.sequence <= state.sequence : stamp.sequence < term[1].first_sequence;
+}
+
+/// This also protects nodes that have no stamp.
+bool lists_foreign_job(const ClusterState& state, const NodeEvidence& evidence) {
+  constexpr std::int64_t kOverrulesS = 86'400;
+  if (state.migration.revision != 0) return false;  // Slurm has issued IDs too
+  if (state.lineage.accepted && state.now - state.lineage.accepted < kOverrulesS) return false;
+  return std::ranges::any_of(evidence.jobs, [&](JobId id) {
+    return !state.job(id) && (is_unused(state) || lead_over_counter(state, id).has_value());
+  });
+}
+
+}  // namespace
+
+std::string Lineage::contradiction() const {
+  return fmt::format(
+      "the controllers' state is empty or out of date: node {} has worked for another one. No job is started or "
+      "ended. Start the controllers with the right RaDataDir and StateSaveLocation, or restore a backup. To keep this "
+      "state and terminate the jobs that it lacks, run 'flurm cluster accept-state'",
+      contradicted_by);
+}
+
+bool is_unused(const ClusterState& state) {
+  return state.format >= model::kSafeDefaults && state.jobs.empty() && state.totals.submitted == 0 &&
+         !state.lineage.accepted && !state.restored.backup_time && state.migration.revision == 0;
+}
+
+NodeVerdict judge_node(const ClusterState& state, const NodeEvidence& evidence) {
+  if (state.lineage.id == 0) return NodeVerdict::agrees;
+  std::optional<NodeStamp> stamp = parse_stamp(evidence.stamp);
+  if (stamp && stamp->time <= state.lineage.accepted) stamp.reset();
+  if (stamp && stamp->id == state.lineage.id && !is_in_history(state, *stamp)) return NodeVerdict::state_outdated;
+  // Beside slurmctld, a node's jobs are Slurm's, and its stamp may be left from an earlier migration.
+  const bool is_foreign = stamp && stamp->id != state.lineage.id && evidence.has_jobs && state.migration.revision == 0;
+  if (!is_foreign && !lists_foreign_job(state, evidence)) return NodeVerdict::agrees;
+  return is_unused(state) ? NodeVerdict::state_outdated : NodeVerdict::foreign_jobs;
+}
+
+std::string stamp_of(const ClusterState& state) {
+  if (state.lineage.id == 0) return {};
+  return fmt::format("{} {:x} {:x} {} {}", kStampPrefix, state.lineage.id, state.lineage.terms.back().token,
+                     state.sequence, state.now.v);
+}
+
+void fields(codec::Archive& ar, Lineage::Term& term) {
+  ar("token", term.token);
+  ar("first_sequence", term.first_sequence);
+}
+
+void fields(codec::Archive& ar, Lineage& lineage) {
+  ar("id", lineage.id);
+  ar("origin", lineage.origin);
+  ar("terms", lineage.terms);
+  ar("recoveries", lineage.recoveries);
+  ar("accepted", lineage.accepted);
+  ar("contradicted_by", lineage.contradicted_by);
+  ar("contradicted_until", lineage.contradicted_until);
+}
+
+void fields(codec::Archive& ar, BeginTerm& command) {
+  ar("token", command.token);
+  ar("recoveries", command.recoveries);
+  ar("was_cleared", command.was_cleared);
+}
+
+void fields(codec::Archive& ar, ContradictState& command) {
+  ar("node", command.evidence.node);
+  ar("stamp", command.evidence.stamp);
+  ar("has_jobs", command.evidence.has_jobs);
+  ar("jobs", command.evidence.jobs);
+}
+
+void fields(codec::Archive& /*ar*/, AcceptState& /*command*/) {}
+
+Reply apply_to(ClusterState& state, const BeginTerm& command) {
+  Lineage& lineage = state.lineage;
+  const bool is_first = lineage.id == 0;
+  if (is_first) lineage.id = command.token;
+  const bool was_recovered = command.recoveries > lineage.recoveries;
+  if (was_recovered) lineage.recoveries = command.recoveries;
+  if (was_recovered || (is_first && (lineage.origin != 0 || command.was_cleared))) apply_to(state, AcceptState{});
+  if (lineage.terms.size() == Lineage::kTermsMax) lineage.terms.erase(lineage.terms.begin());
+  lineage.terms.push_back({command.token, state.sequence});
+  return {};
+}
+
+Reply apply_to(ClusterState& state, const ContradictState& command) {
+  if (judge_node(state, command.evidence) != NodeVerdict::state_outdated) return {.code = Errc::already_done};
+  Lineage& lineage = state.lineage;
+  if (!lineage.is_contradicted()) lineage.contradicted_by = command.evidence.node;
+  if (const auto stamp = parse_stamp(command.evidence.stamp))
+    lineage.contradicted_until = std::max(lineage.contradicted_until, stamp->time);
+  return {};
+}
+
+Reply apply_to(ClusterState& state, const AcceptState& /*command*/) {
+  Lineage& lineage = state.lineage;
+  lineage.accepted = std::max(state.now, std::exchange(lineage.contradicted_until, {}));
+  lineage.contradicted_by.clear();
+  return {};
+}
+
+}  // namespace flurm::state

@@ -1,0 +1,203 @@
+"""Empty, older or foreign state never overrules a running cluster."""
+
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import unittest
+
+from harness.administered import Administered
+from harness.cluster import kill, wait_for
+from harness.side_by_side import SideBySide
+from harness.slurm_site import RELEASE, main
+
+
+class SingleController:
+    node_daemon = "flurmnd"
+
+    def setUp(self):
+        self.site = site = self.enterContext(SideBySide(RELEASE, node=self.node_daemon, nodes=2, gpus=0))
+        self.data, self.shared = site.dir + "/flurm/ra", site.state_dir
+
+    def start_jobs(self):
+        site = self.site
+        self.running = site.submit("-wn1", "--wrap", "echo ran >>runs; " + site.gate("end"))
+        site.wait_text("runs", "ran")
+        self.held = site.submit("--hold")
+
+    def image(self, name, *directories):
+        """Returns what puts the directories back as they are now."""
+        for number, directory in enumerate(directories):
+            subprocess.run(["cp", "-a", directory, f"{self.site.folder}/{name}{number}"], check=True)
+
+        def put_back():
+            for number, directory in enumerate(directories):
+                shutil.rmtree(directory, ignore_errors=True)
+                subprocess.run(["cp", "-a", f"{self.site.folder}/{name}{number}", directory], check=True)
+
+        return put_back
+
+    def empty(self, *directories):
+        for directory in directories:
+            subprocess.run(["find", directory, "-mindepth", "1", "-delete"], check=True)
+
+    def crash(self):
+        self.site.stop("slurmctld", signal.SIGKILL)
+
+    def check_nothing_is_lost(self):
+        site = self.site
+        site.start("slurmctld")
+        self.assertEqual(site.squeue("%i %T", "-Si"), [[self.running, "RUNNING"], [self.held, "PENDING"]])
+        self.assertEqual(int(site.submit("--hold")), int(self.held) + 1)
+        site.open_gate("end")
+        self.assertEqual(site.wait_end(self.running)["JobState"], "COMPLETED")
+        self.assertEqual(site.read("runs"), "ran\n")
+
+    def wait_for_contradiction(self):
+        site = self.site
+        site.start("slurmctld")
+        wait_for(lambda: "node n1 has worked for another" in site.try_run("flurm", "health").stdout, 30, "health")
+        self.assertIn("flurm cluster accept-state", site.refused("sbatch", "--wrap=true"))
+
+    def test_nodes_contradict_an_empty_state(self):
+        self.start_jobs()
+        self.crash()
+        put_back = self.image("right", self.data, self.shared)
+        self.empty(self.data, self.shared)
+        self.wait_for_contradiction()
+        self.crash()
+        put_back()
+        self.check_nothing_is_lost()
+
+
+class FlurmsNodes(SingleController, unittest.TestCase):
+    def test_a_reinstalled_host_continues_from_the_copy(self):
+        self.start_jobs()
+        self.crash()
+        shutil.rmtree(self.data)
+        self.check_nothing_is_lost()
+
+    def test_an_older_data_directory_continues_from_the_copy(self):
+        self.crash()
+        age = self.image("old", self.data)
+        self.site.start("slurmctld")
+        self.start_jobs()
+        self.crash()
+        age()
+        self.check_nothing_is_lost()
+
+    def test_without_a_copy_an_empty_controller_does_not_start(self):
+        self.start_jobs()
+        self.crash()
+        put_back = self.image("right", self.data)
+        self.empty(self.data, self.shared + "/flurm-copy")
+        self.assertRegex(self.site.refused("flurmctld"), "is empty, but StateSaveLocation .* belongs to cluster .* -c")
+        put_back()
+        self.check_nothing_is_lost()
+
+    def test_the_data_directory_of_another_cluster_is_refused(self):
+        self.crash()
+        swap = self.image("trial", self.data)
+        self.site.start("slurmctld", "-c")
+        self.start_jobs()
+        self.crash()
+        swap()
+        self.assertIn("from another cluster, or from before a restore", self.site.refused("flurmctld"))
+        shutil.rmtree(self.data)
+        self.check_nothing_is_lost()
+
+    def test_nodes_contradict_an_older_state_until_it_is_accepted(self):
+        site = self.site
+        site.wait_end(site.submit("-wn1"))
+        job = site.submit("--hold", "-wn1", "--wrap", "echo ran >>runs")
+        self.crash()
+        age = self.image("old", self.data, self.shared)
+        site.start("slurmctld")
+        stamp = pathlib.Path(site.dir, "spool/n1/cluster_stamp")
+        before = stamp.read_text()
+        site.run("scontrol", "release", job)
+        site.wait_end(job)
+        wait_for(lambda: stamp.read_text() != before, 20, "a new stamp")
+        self.crash()
+        age()
+        self.wait_for_contradiction()
+        site.run("scontrol", "release", job)
+        self.crash()
+        self.wait_for_contradiction()
+        self.assertEqual((site.state(job), site.read("runs")), ("PENDING", "ran\n"))
+        site.run("scancel", job)
+        site.run("flurm", "cluster", "accept-state")
+        self.assertEqual(site.wait_end(site.submit("-wn1"))["JobState"], "COMPLETED")
+
+    def test_another_clusters_jobs_drain_only_their_node(self):
+        site = self.site
+        site.wait_end(site.submit("-wn2"))
+        self.crash()
+        production = self.image("production", self.data, self.shared)
+        site.start("slurmctld", "-c")
+        self.start_jobs()
+        wait_for(pathlib.Path(site.dir, "spool/n1/cluster_stamp").exists, 20, "a stamp")
+        self.crash()
+        trial = self.image("trial", self.data, self.shared)
+        production()
+        site.start("slurmctld")
+        wait_for(lambda: "did not start" in site.node("n1").get("Reason", ""), 30, "the drain")
+        self.assertEqual(site.wait_end(site.submit())["NodeList"], "n2")
+        self.crash()
+        trial()
+        self.check_nothing_is_lost()
+
+
+class SlurmsNodes(SingleController, unittest.TestCase):
+    node_daemon = "slurmd"  # which has no stamps
+
+
+class ThreeControllers(unittest.TestCase):
+    def setUp(self):
+        self.c = c = self.enterContext(Administered(nodes=1, controllers=3))
+        self.data = {name: pathlib.Path(c.dir, "state", name) for name in ("ctl1", "ctl2", "ctl3")}
+
+    def crash(self):
+        for name in self.data:
+            kill(self.c.pid(name))
+
+    def test_a_controller_from_before_a_restore_joins_the_restored_ones(self):
+        c, data = self.c, self.data
+        kept = c.submit("--hold")
+        c.flurm("backup", "create", "backup")
+        c.submit("--hold")
+        for name in data:  # so its term is higher than theirs will be
+            c.lead(name)
+        self.crash()
+        for directory in data.values():
+            directory.rename(f"{directory}.old")
+        c.flurm("backup", "restore", "backup")
+        shutil.rmtree(data["ctl1"])
+        os.rename(f"{data['ctl1']}.old", data["ctl1"])
+        c.up()
+        job = c.submit("--hold")
+        c.lead("ctl1")
+        self.assertEqual(c.squeue("%i", "-Si"), [[kept], [job]])
+        self.assertTrue((data["ctl1"] / "damaged-1/flurm-log").exists())
+
+    def test_the_others_refuse_another_clusters_data_directory(self):
+        c, data = self.c, self.data
+        self.crash()
+        for directory in data.values():
+            directory.rename(f"{directory}.trial")
+        pathlib.Path(c.dir, "state/flurm-cluster").unlink(missing_ok=True)
+        c.up()
+        job = c.submit("--hold")
+        kill(c.pid("ctl1"))
+        shutil.rmtree(data["ctl1"])
+        os.rename(f"{data['ctl1']}.trial", data["ctl1"])
+        pathlib.Path(c.dir, "state/flurm-cluster").unlink()  # as if StateSaveLocation were not shared
+        c.local("up")
+        wait_for(lambda: re.search("from another cluster.*flurm cluster rebuild", c.log("ctl1")), 20, "the refusal")
+        self.assertEqual(c.squeue("%i"), [[job]])
+
+
+if __name__ == "__main__":
+    main()
