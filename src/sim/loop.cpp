@@ -105,6 +105,7 @@ std::int64_t system_clock_us() {
   const sim::Process* process = World::the().current();
   return kEpochUs + static_cast<std::int64_t>(World::the().now()) + (process ? process->machine->clock_offset_us : 0);
 }
+std::int64_t boot_clock_us() { return static_cast<std::int64_t>(monotonic_us()); }
 void anchor_clock(std::optional<std::int64_t> offset_us) { World::the().current()->clock_anchor_us = offset_us; }
 std::int64_t now_us() {
   const sim::Process* process = World::the().current();

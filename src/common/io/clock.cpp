@@ -22,6 +22,7 @@ std::int64_t read_us(clockid_t id) {
 }  // namespace
 
 std::int64_t system_clock_us() { return read_us(CLOCK_REALTIME); }
+std::int64_t boot_clock_us() { return read_us(CLOCK_BOOTTIME); }
 void anchor_clock(std::optional<std::int64_t> offset_us) { anchor_us = offset_us.value_or(kNoAnchor); }
 
 std::int64_t now_us() {

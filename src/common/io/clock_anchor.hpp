@@ -11,6 +11,9 @@ inline constexpr std::int64_t kClockToleranceUs = 5'000'000;
 /// Unix microseconds of the system clock, regardless of any anchor.
 std::int64_t system_clock_us();
 
+/// Microseconds since the boot. Unlike monotonic_us(), it includes the time for which the host was suspended.
+std::int64_t boot_clock_us();
+
 /// Declares that the right time is monotonic_us() + `offset_us`. While the system clock disagrees with that, now() and
 /// now_us() ignore it. Without an offset, they always follow the system clock.
 void anchor_clock(std::optional<std::int64_t> offset_us);

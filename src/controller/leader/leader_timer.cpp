@@ -5,6 +5,7 @@
 
 #include "acct/claim.hpp"
 #include "io/clock.hpp"
+#include "io/clock_anchor.hpp"
 #include "io/worker.hpp"
 #include "leader/cron.hpp"
 #include "state/accrual.hpp"
@@ -21,6 +22,11 @@
 #include "translate/calendar.hpp"
 
 namespace flurm::ctld {
+namespace {
+
+TimeS boot_time_by_the_clock() { return {(io::now_us() - io::boot_clock_us()) / 1'000'000}; }
+
+}  // namespace
 
 bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_over_run_s) {
   if (state::reservations_due(state, now, resv_over_run_s) || state::triggers_due(state, now) ||
@@ -63,6 +69,7 @@ LeaderTimer::LeaderTimer(ControllerContext& context, Scheduler& scheduler, Reser
 void LeaderTimer::start() {
   scripts_.start(*context_.replica.snapshot(), io::now());
   absence_.lead(io::now());
+  boot_time_ = boot_time_by_the_clock();
   timer_.start(1000, 1000);
   started_ = true;
 }
@@ -100,6 +107,15 @@ void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
   }
 }
 
+/// Smaller steps are corrections.
+std::int64_t LeaderTimer::clock_leap_s() {
+  constexpr std::int64_t kLeapMinS = 60;
+  const std::int64_t leap_s = boot_time_by_the_clock() - boot_time_;
+  if (leap_s >= kLeapMinS && context_.replica.format() >= model::kSafeDefaults) return leap_s;
+  boot_time_ = boot_time_ + leap_s;
+  return 0;
+}
+
 io::Task<> LeaderTimer::tick_if_due() {
   ticking_ = true;
   const std::int64_t over_run = reservation_over_run_s(*context_.config);
@@ -108,13 +124,16 @@ io::Task<> LeaderTimer::tick_if_due() {
     return tick_due(*state, now, over_run);
   });
   const bool is_due = co_await looking;
-  if (is_due && started_) {
+  if (const std::int64_t leap_s = clock_leap_s(); (is_due || leap_s != 0) && started_) {
     state::Tick tick{over_run, last_usage_reset(*context_.config, context_.boot_time, io::now(), kLocalZone)};
     absence_.beat(io::now());  // it may have stood still while it looked
     if (context_.replica.snapshot()->format >= state::kWaitsForNodes)
       tick.unheard_until = absence_.unheard_until(io::now());
+    tick.clock_leap_s = leap_s;
+    if (leap_s != 0) log(Level::warn, "ctld.clock_leapt", {{"seconds", leap_s}});
     auto proposal = context_.replica.propose(tick);
     const Result<state::Reply> reply = co_await proposal;
+    if (reply) boot_time_ = boot_time_ + leap_s;
     if (!reply) log(Level::warn, "ctld.tick_not_committed", {{"error", reply.error().text}});
   }
   ticking_ = false;

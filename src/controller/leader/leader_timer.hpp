@@ -26,6 +26,7 @@ class LeaderTimer {
  private:
   void beat();
   void look_for_unknown_qos(const state::ClusterState& state);
+  std::int64_t clock_leap_s();
   io::Task<> tick_if_due();
   io::Task<> set_cron_starts();
 
@@ -35,6 +36,7 @@ class LeaderTimer {
   ReservationScripts scripts_;
   io::Timer timer_;
   Absence absence_;
+  TimeS boot_time_;  // of this host, as the cluster's clock had it before any leap that is not in the log yet
   std::set<std::pair<std::string, std::string>> unknown_qos_;  // by partition; the log has them already
   bool started_ = false, ticking_ = false, setting_cron_ = false;
 };

@@ -308,6 +308,7 @@ void fields(codec::Archive& ar, Tick& c) {
   ar("resv_over_run_s", c.resv_over_run_s);
   ar("usage_reset_due", c.usage_reset_due);
   ar("unheard_until", c.unheard_until, codec::since(kWaitsForNodes));
+  ar("clock_leap_s", c.clock_leap_s, codec::since(model::kSafeDefaults));
 }
 void fields(codec::Archive& ar, UseFormat& c) { ar("format", c.format); }
 

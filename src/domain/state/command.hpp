@@ -243,6 +243,7 @@ struct Tick {
   std::int64_t resv_over_run_s = 0;  // how long jobs may go on after the end of their reservation
   TimeS usage_reset_due;             // when what has been used should have been forgotten last; 0: never
   TimeS unheard_until;               // what began before it may be over without word from its node yet: no time-out now
+  std::int64_t clock_leap_s = 0;     // by which the clock has just jumped ahead
 };
 
 /// scontrol top: these waiting jobs go before the other ones of their owner, which give way by as much.

@@ -14,10 +14,15 @@ class Single(SiteTest):
     def test_a_time_that_is_ahead_can_be_reset(self):
         controller = hosts["ctl1"]
         self.assertIn("not ahead", self.run_client("flurm", "cluster", "reset-time"))
+        running = self.submit("-t10")
+        self.wait_state(running, "RUNNING")
         controller.turn(clock_s=86400)
+        wait_for(lambda: "ctld.clock_leapt" in controller.log(), 20, "the notice of the leap")
         controller.run("env", f"LD_PRELOAD={controller.dir}/../../shim.so", "sbatch", "-H", "-D/tmp", "--wrap=true")
         controller.turn()
         self.wait_health("run 'flurm cluster reset-time'")
+        self.assertGreater(int(self.field(running, "e")), now() + 86400, "the leap has used up its time limit")
+        self.run_client("scancel", running)
         job = self.submit("-t10")
         self.wait_state(job, "RUNNING")
         self.assertGreater(int(self.field(job, "e")), now() + 80000)

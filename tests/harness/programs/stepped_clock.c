@@ -65,7 +65,8 @@ static long monotonic_lead_s(void) {
 
 int clock_gettime(clockid_t id, struct timespec* t) {
   attach();
-  if (is_time_of_day(id)) {
+  // With its boot clock, flurmctld would take each move for a leap in which no job has run.
+  if (is_time_of_day(id) || (id == CLOCK_BOOTTIME && program == kFlurmctld)) {
     // The fraction keeps growing, and never completes the second.
     t->tv_sec = shared->now;
     const double since = labs(real_ns(CLOCK_MONOTONIC) - shared->moved_at_ns);

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "state/accrual.hpp"
+#include "state/clock_leap.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/gang.hpp"
@@ -38,6 +39,7 @@ std::int64_t over_time_s(const ClusterState& state, const Job& job) {
 }  // namespace
 
 Reply apply_to(ClusterState& state, const Tick& command) {
+  if (command.clock_leap_s > 0) discount_clock_leap(state, command.clock_leap_s);
   state.dependencies_stale = true;  // "after:ID+minutes"
   std::vector<JobId> timed_out, to_warn, to_mail, preempted;
   state.active.for_each([&](std::uint64_t, const auto& job) {
