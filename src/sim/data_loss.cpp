@@ -23,6 +23,7 @@ std::shared_ptr<SimulatedDisk> image_of(SimulatedDisk& disk) {
 bool is_identified(const std::unique_ptr<Controller>& controller) {
   return controller->running() && !controller->machine().frozen && !controller->machine().disk.may_fail &&
          !controller->machine().disk.rotten && !controller->may_be_removed() &&
+         controller->core().replicated_log().position().stored != 0 &&
          controller->core().replicated_log().identity().value_or(replog::Identity{}).id != 0;
 }
 

@@ -13,7 +13,7 @@ using sim::World;
 
 namespace {
 
-std::shared_ptr<wal::testing::SimulatedDisk> find_directory(const std::string& path) {
+std::shared_ptr<wal::testing::SimulatedDisk> existing_directory(const std::string& path) {
   World& world = World::the();
   if (const auto& own = world.current()->machine->disk.files; path == own->path()) return own;
   const auto found = world.directories.find(path);
@@ -23,12 +23,12 @@ std::shared_ptr<wal::testing::SimulatedDisk> find_directory(const std::string& p
 }  // namespace
 
 Result<std::shared_ptr<wal::Folder>> open_folder(const std::string& path, wal::Access access) {
-  if (auto found = find_directory(path); found && access != wal::Access::create) return found;
+  if (auto found = existing_directory(path); found && access != wal::Access::create) return found;
   const std::size_t slash = path.rfind('/');
-  const auto parent = find_directory(path.substr(0, slash));
+  const auto parent = existing_directory(path.substr(0, slash));
   if (parent && access != wal::Access::create) return fail(Errc::io, "{}: no such directory", path);
   if (parent) parent->put(path.substr(slash + 1), "");  // so that it is listed
-  if (auto found = find_directory(path)) return found;
+  if (auto found = existing_directory(path)) return found;
   World& world = World::the();
   return world.directories[path] = std::make_shared<wal::testing::SimulatedDisk>(world.random().next(), path);
 }

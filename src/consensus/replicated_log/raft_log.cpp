@@ -308,7 +308,7 @@ void RaftLog::close() {
   cluster_file_.reset();
   disk_thread_.reset();
   disk_.reset();
-  if (member_ && options_.keeps_way_back && options_.keeps_way_back()) {
+  if (member_ && mark_->identity == Identity{} && options_.keeps_way_back && options_.keeps_way_back()) {
     const Result<void> written = use_first_form(*folder_);
     log(written ? Level::info : Level::warn, "replog.way_back",
         {{"directory", options_.directory},
@@ -486,7 +486,7 @@ void RaftLog::close_for_a_moment(const char* reason) {
 }
 
 void RaftLog::take_over(wal::WholeLog others, raft::Term term) {
-  if (!runs() || leads_ || core().role() == raft::Role::failed || options_.shared.reaches_other()) return;
+  if (!runs() || leads_ || core().role() == raft::Role::failed || follows_other(core(), options_)) return;
   close_for_a_moment("this controller is taking over from the other");
   work_.clear();
   disk_thread_.reset();

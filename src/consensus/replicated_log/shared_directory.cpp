@@ -32,7 +32,7 @@ std::unexpected<Error> is_another_cluster(const std::string& directory, const Id
 /// `own`: the mark of `local`, if it has a log.
 Result<void> take_newer_copy(wal::Folder& local, const std::optional<Mark>& own, const SharedOptions& shared,
                              const std::optional<Identity>& cluster) {
-  FLURM_TRY(const auto copy, find_copy(shared.path, shared.own_copy));
+  FLURM_TRY(const auto copy, find_directory(shared.path, shared.own_copy));
   if (!copy) return {};
   FLURM_TRY(const std::optional<Mark> mark, read_mark(*copy));
   if (!mark || mark->identity != cluster.value_or(mark->identity)) return {};
@@ -68,7 +68,7 @@ Result<void> write_cluster_file(const std::string& shared, const Identity& ident
   return wal::replace_file(*folder, kClusterFile, fmt::format("{}{}\n", kClusterFileHead, identity.text()));
 }
 
-Result<std::shared_ptr<wal::Folder>> find_copy(const std::string& shared, const std::string& name) {
+Result<std::shared_ptr<wal::Folder>> find_directory(const std::string& shared, const std::string& name) {
   FLURM_TRY(const auto folder, open_folder(shared, wal::Access::read));
   FLURM_TRY(const bool exists, has_entry(*folder, name));
   if (!exists) return nullptr;
@@ -84,7 +84,7 @@ Result<void> retire_copy(wal::Folder& copy) {
 }
 
 Result<void> retire_copy(const std::string& shared, const std::string& name) {
-  FLURM_TRY(const auto copy, find_copy(shared, name));
+  FLURM_TRY(const auto copy, find_directory(shared, name));
   return copy ? retire_copy(*copy) : Result<void>();
 }
 
@@ -112,15 +112,15 @@ Result<std::optional<Identity>> compare_with_shared(const std::string& directory
   if (shared.own_copy.empty()) return cluster;
 
   if (!own) {  // a refused start leaves an empty directory empty
-    FLURM_TRY(const auto copy, find_copy(shared.path, shared.own_copy));
+    FLURM_TRY(const auto copy, find_directory(shared.path, shared.own_copy));
     if (!copy) return cluster;
   }
   FLURM_TRY(const auto lock, local->lock());
   const Result<void> taken = take_newer_copy(*local, own, shared, *cluster);
   if (taken) return cluster;
-  // Without its copy, a controller still has its own log, or can get the other one's.
-  if (!directory_owner(directory) && shared.is_single)
-    return fail(taken.error().code, "{} has no log, and its copy in StateSaveLocation is unusable: {}", directory,
+  // With a corrupt copy, one of two can still get the other's log. Any other error may be gone at the next start.
+  if (!directory_owner(directory) && (shared.is_single || taken.error().code != Errc::corrupt))
+    return fail(taken.error().code, "cannot fill {} from its copy in StateSaveLocation: {}", directory,
                 taken.error().text);
   log(Level::error, "replog.copy_unusable", {{"error", taken.error().text}});
   return cluster;

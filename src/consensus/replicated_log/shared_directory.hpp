@@ -20,8 +20,8 @@ inline constexpr std::string_view kCopyName = "flurm-copy";
 Result<std::optional<Identity>> read_cluster_file(const std::string& shared);
 Result<void> write_cluster_file(const std::string& shared, const Identity& identity);
 
-/// Opens the copy `name`. Null: it does not exist. Errors: io.
-Result<std::shared_ptr<wal::Folder>> find_copy(const std::string& shared, const std::string& name);
+/// Opens the subdirectory `name`. Null: it does not exist. Errors: io.
+Result<std::shared_ptr<wal::Folder>> find_directory(const std::string& shared, const std::string& name);
 /// Leaves the copy empty. Its files replace those in its subdirectory `previous`. Errors: io.
 Result<void> retire_copy(wal::Folder& copy);
 /// Retires the copy `name` if it exists. Errors: io.

@@ -17,17 +17,21 @@ namespace {
 
 constexpr std::uint64_t kHeartbeatMs = 1000, kUncheckedMs = 4000, kStandstillMs = 5000;
 
-std::string heartbeat_file(const std::string& copy) { return "flurm-heartbeat" + copy.substr(kCopyName.size()); }
+/// Each file is named after its controller. The shared directory itself must not change all the time, because a
+/// migration takes that for a sign that slurmctld is writing.
+const std::string kHeartbeats = "flurm-heartbeats";
+
+std::string heartbeat_file(const std::string& copy) { return copy.substr(kCopyName.size() + 1); }
 
 Result<void> write_heartbeat(const SharedOptions& shared, const Identity& identity, raft::Term term,
                              std::uint64_t now_us) {
-  FLURM_TRY(const auto folder, open_folder(shared.path, wal::Access::read));
+  FLURM_TRY(const auto folder, open_folder(shared.path + "/" + kHeartbeats, wal::Access::create));
   return wal::replace_file(*folder, heartbeat_file(shared.own_copy),
                            fmt::format("{} {} {}\n", identity.text(), term, now_us));
 }
 
 Result<wal::WholeLog> read_others_copy(const SharedOptions& shared, const Identity& identity) {
-  FLURM_TRY(const auto copy, find_copy(shared.path, shared.other_copy));
+  FLURM_TRY(const auto copy, find_directory(shared.path, shared.other_copy));
   FLURM_TRY(const std::optional<Mark> mark, copy ? read_mark(*copy) : std::optional<Mark>());
   if (!mark || mark->identity != identity || mark->member != shared.other)
     return fail(Errc::einval, "{}/{} is no copy of this cluster's state", shared.path, shared.other_copy);
@@ -40,7 +44,8 @@ Result<wal::WholeLog> read_others_copy(const SharedOptions& shared, const Identi
 Result<Heartbeat> read_heartbeat(const SharedOptions& shared, const Identity& identity) {
   if (shared.other_copy.empty()) return Heartbeat{};
   const std::string name = heartbeat_file(shared.other_copy);
-  FLURM_TRY(const auto folder, open_folder(shared.path, wal::Access::read));
+  FLURM_TRY(const auto folder, find_directory(shared.path, kHeartbeats));
+  if (!folder) return Heartbeat{};
   // Listing a directory also makes an NFS client forget that a name did not exist.
   FLURM_TRY(const auto names, folder->list());
   if (std::ranges::count(names, name) == 0) return Heartbeat{};
@@ -58,14 +63,18 @@ Result<void> check_not_superseded(const SharedOptions& shared, const Identity& i
   FLURM_TRY(const Heartbeat other, read_heartbeat(shared, identity));
   if (!raft::supersedes(other.term, term)) return {};
   return fail(Errc::not_leader,
-              "the other controller has taken over; only if it and its copy are lost for good, remove {}/{}",
-              shared.path, heartbeat_file(shared.other_copy));
+              "the other controller has taken over; only if it and its copy are lost for good, remove {}/{}/{}",
+              shared.path, kHeartbeats, heartbeat_file(shared.other_copy));
 }
 
 bool continues_alone(const raft::Core& core, raft::MemberId self) {
   const std::vector<raft::Member>& members = core.members().list;
   return members.size() > 1 &&
          std::ranges::all_of(members, [&](const raft::Member& each) { return each.votes == (each.id == self); });
+}
+
+bool follows_other(const raft::Core& core, const RaftOptions& options) {
+  return core.leader() == options.shared.other && options.shared.reaches_other();
 }
 
 Result<void> take_over_log(wal::Folder& local, raft::MemberId self, wal::WholeLog others, raft::Term term) {
@@ -103,7 +112,7 @@ void Takeover::look(const raft::Core& core, const Identity& identity, bool leads
   const bool can_lead = continues_alone(core, options_.self) && !raft::supersedes(other_.term, core.entries().last_term());
   const bool was_stuck = is_stuck_;
   is_stuck_ = !leads && !can_lead && core.members().list.size() == 2 && core.role() != raft::Role::failed &&
-              !options_.shared.reaches_other();
+              !follows_other(core, options_);
   if (!was_stuck || !is_stuck_) unchanged_since_ms_ = now_ms;
   is_busy_ = true;
   // Only what was read counts, not the time for which the directory did not respond.

@@ -1,6 +1,6 @@
 // replicated_log/takeover.hpp — lets one of two members go on from the other's copy when that one is lost.
 //
-// Each writes a heartbeat with its term into the shared directory. One that cannot lead, does not reach the other, and sees its
+// Each writes a heartbeat with its term into the shared directory. One that can neither lead nor follow, and sees the other's
 // heartbeat stand still, announces a much higher term and then reads the other's copy. The other reads the announcement
 // after each write to its copy, and before it commits. So every committed entry is in what the first one reads, however
 // slow either is: the timeouts only keep two running members from taking turns.
@@ -28,6 +28,9 @@ Result<void> check_not_superseded(const SharedOptions& shared, const Identity& i
 
 /// It is the only voter among several members.
 bool continues_alone(const raft::Core& core, raft::MemberId self);
+
+/// It has a leader other than itself, and reaches it.
+bool follows_other(const raft::Core& core, const RaftOptions& options);
 
 /// Rewrites the closed log in `local`: the more recent of itself and `others`, with `self` as the only voter from
 /// `term` on. Errors: einval (the two are no pair), corrupt, io.

@@ -520,7 +520,7 @@ io::Task<> Core::lead() {
     co_await pause;
   }
   if (starts_cold) {
-    auto surveying = leader_.delivery().survey_stamps();
+    auto surveying = leader_.delivery().stamps().survey();
     co_await surveying;
   }
   if (epoch != leadership_epoch_ || stopping_) co_return;

@@ -245,8 +245,13 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     co_return rc_answer(call, route.refusal);
   }
   // A node forgets what was answered, and the right state may need it. Its registration shows which state that is.
-  if (route.of == Of::node && call.type != MsgType::MESSAGE_NODE_REGISTRATION_STATUS && is_about_lost_job(controller, call))
-    co_return Answer::none();
+  if (route.of == Of::node && call.type != MsgType::MESSAGE_NODE_REGISTRATION_STATUS) {
+    if (NodeStamps& stamps = controller.leader.delivery().stamps(); stamps.needs_survey()) {
+      auto surveying = stamps.survey();
+      co_await surveying;
+    }
+    if (is_about_lost_job(controller, call)) co_return Answer::none();
+  }
   if (route.of != Of::process) replace_sluids(controller, call);
   if (auto elsewhere = redirect(controller, call)) co_return std::move(*elsewhere);
   if (const AuditRule rule = audit_rule(call.type, route.changes); rule != AuditRule::never) {

@@ -68,9 +68,7 @@ class Delivery {
   /// As `scontrol notify`: to the job's srun or salloc, or into the output of its script. False: it has neither.
   bool notify_owner(const state::ClusterState& state, const model::Job& job, const std::string& text);
 
-  /// See NodeStamps::survey().
-  io::Task<> survey_stamps() { return stamps_.survey(); }
-
+  NodeStamps& stamps() { return stamps_; }
   rpc::CallOptions node_options() const;
   UnansweredOrders& unanswered() { return unanswered_; }
 

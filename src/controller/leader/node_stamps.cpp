@@ -13,7 +13,7 @@
 namespace flurm::ctld {
 namespace {
 
-constexpr std::uint64_t kVerdictMs = 3000, kRenewalMs = 2000, kSurveyMs = 1000;
+constexpr std::uint64_t kVerdictMs = 3000, kRenewalMs = 2000, kSurveyMs = 1000, kWithoutStampsMs = 600'000;
 constexpr std::size_t kSurveyWidth = 32;
 constexpr const char* kForeignJobs = "Runs jobs that this cluster did not start; 'flurm cluster accept-state' terminates them";
 
@@ -72,6 +72,17 @@ struct NodeStamps::Survey {
 };
 
 io::Task<> NodeStamps::survey() {
+  auto turn = survey_gate_.enter();
+  co_await turn;
+  if (needs_survey()) {
+    auto checking = check_all();
+    co_await checking;
+    has_surveyed_ = true;
+  }
+  survey_gate_.leave();
+}
+
+io::Task<> NodeStamps::check_all() {
   const auto survey = std::make_shared<Survey>(Survey{io::Event(context_.loop)});
   context_.replica.snapshot()->nodes.for_each([&](std::uint64_t, const auto& node) {
     const bool may_respond = node->base != model::NodeBase::down && !node->asleep();
@@ -114,6 +125,8 @@ io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) 
     if (!admitted) co_return admitted;
     known_[id].is_due |= !next.empty() && stamp != next;  // another controller has stamped it meanwhile
     known_[id].stamp = stamp;
+  } else {
+    known_[id].renew_at_ms = io::monotonic_ms() + kWithoutStampsMs;
   }
   known_[id].term = asked_in;
   co_return Result<void>();

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "io/gate.hpp"
 #include "io/task.hpp"
 #include "leader/controller_context.hpp"
 #include "rpc/client.hpp"
@@ -30,8 +31,10 @@ class NodeStamps {
   /// Errors: as admit_node(), and those of the request.
   io::Task<Result<void>> check(model::NodeId id);
   /// Checks as many nodes as respond within a second. Any of them may show that the state is outdated, which must be
-  /// known before a job starts on another one, or accounting is told anything.
+  /// known before a job starts on another one, a node's report is taken, or accounting is told anything. Only the first
+  /// call does it, and the others wait for that.
   io::Task<> survey();
+  bool needs_survey() const { return !has_surveyed_ && term() != 0; }
   /// Call after an order. The node gets a new stamp, at most one every two seconds.
   void renew(model::NodeId id);
 
@@ -43,6 +46,7 @@ class NodeStamps {
     bool is_renewing = false, is_due = false;
   };
   struct Survey;
+  io::Task<> check_all();
   io::Task<> take_part_in(std::shared_ptr<Survey> survey);
   io::Task<Result<void>> exchange(model::NodeId id, std::string next);
   io::Task<> keep_renewing(model::NodeId id);
@@ -51,6 +55,8 @@ class NodeStamps {
   ControllerContext& context_;
   Send send_;
   std::map<model::NodeId, Known> known_;
+  io::Gate survey_gate_{context_.loop, 1};
+  bool has_surveyed_ = false;
 };
 
 }  // namespace flurm::ctld

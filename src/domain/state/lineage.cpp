@@ -35,11 +35,17 @@ bool is_in_history(const ClusterState& state, const NodeStamp& stamp) {
   return term + 1 == terms.end() ? stamp.sequence <= state.sequence : stamp.sequence < term[1].first_sequence;
 }
 
+/// What nodes did before this time does not count. While Slurm had the cluster, they worked for no state of FLURM.
+TimeS overruled_until(const ClusterState& state) {
+  const Migration& migration = state.migration;
+  if (migration.revision == 0) return state.lineage.accepted;
+  return std::max(state.lineage.accepted, migration.beside_slurm() ? state.now : migration.since);
+}
+
 /// This also protects nodes that have no stamp.
 bool lists_foreign_job(const ClusterState& state, const NodeEvidence& evidence) {
   constexpr std::int64_t kOverrulesS = 86'400;
-  if (state.migration.revision != 0) return false;  // Slurm has issued IDs too
-  if (state.lineage.accepted && state.now - state.lineage.accepted < kOverrulesS) return false;
+  if (const TimeS until = overruled_until(state); until && state.now - until < kOverrulesS) return false;
   return std::ranges::any_of(evidence.jobs, [&](JobId id) {
     return !state.job(id) && (is_unused(state) || lead_over_counter(state, id).has_value());
   });
@@ -63,10 +69,9 @@ bool is_unused(const ClusterState& state) {
 NodeVerdict judge_node(const ClusterState& state, const NodeEvidence& evidence) {
   if (state.lineage.id == 0) return NodeVerdict::agrees;
   std::optional<NodeStamp> stamp = parse_stamp(evidence.stamp);
-  if (stamp && stamp->time <= state.lineage.accepted) stamp.reset();
+  if (stamp && stamp->time <= overruled_until(state)) stamp.reset();
   if (stamp && stamp->id == state.lineage.id && !is_in_history(state, *stamp)) return NodeVerdict::state_outdated;
-  // Beside slurmctld, a node's jobs are Slurm's, and its stamp may be left from an earlier migration.
-  const bool is_foreign = stamp && stamp->id != state.lineage.id && evidence.has_jobs && state.migration.revision == 0;
+  const bool is_foreign = stamp && stamp->id != state.lineage.id && evidence.has_jobs;
   if (!is_foreign && !lists_foreign_job(state, evidence)) return NodeVerdict::agrees;
   return is_unused(state) ? NodeVerdict::state_outdated : NodeVerdict::foreign_jobs;
 }
