@@ -44,13 +44,11 @@ bool is_confirmed() {
 
 int disable_submission(const DrainOptions& options) {
   if (const std::string meant = meant_command(options); !meant.empty()) {
-    const bool asks = isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0;
-    fmt::print(
-        stderr,
-        "flurm: {}'flurm drain' disables job submission, and takes '{}' for the reason. To drain only that, run:\n"
-        "  {}\n",
-        asks ? "" : "warning: ", options.argument, meant);
-    if (asks && !is_confirmed()) return 1;
+    fmt::print(stderr,
+               "flurm: 'flurm drain' disables job submission for the whole cluster. To drain only '{}', run:\n"
+               "  {}\nIf that is meant as the reason, give it with --reason.\n",
+               options.argument, meant);
+    if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0 || !is_confirmed()) return 1;
   }
   return order_and_print(options.local_dir, "/api/drain",
                          {{"reason", options.reason.empty() ? options.argument : options.reason}});

@@ -3,11 +3,14 @@
 
 #include <fcntl.h>
 #include <iconv.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <new>
+#include <utility>
 
 #include "cli/processes.hpp"
 #include "exec/environment.hpp"
@@ -25,13 +28,17 @@ std::unexpected<Error> system_failure() { return fail(Errc::io, "{}", std::strer
 
 Result<std::string> read_to_end(const exec::Fd& file) {
   if (!file) return system_failure();
+  const auto too_long = fail(Errc::io, "more than {} GiB; use a shorter period", kInputMaxGiB);
+  struct stat about{};
+  if (fstat(file.get(), &about) != 0) return system_failure();
+  if (std::cmp_greater(about.st_size, kInputMaxGiB << 30)) return too_long;
   std::string text;
+  text.reserve(static_cast<std::size_t>(about.st_size));
   for (std::array<char, 65536> buffer{};;) {
     const ssize_t count = read(file.get(), buffer.data(), buffer.size());
     if (count == 0) return text;
     if (count < 0) return system_failure();
-    if (text.size() + buffer.size() > kInputMaxGiB << 30)
-      return fail(Errc::io, "more than {} GiB; use a shorter period", kInputMaxGiB);
+    if (text.size() + static_cast<std::size_t>(count) > kInputMaxGiB << 30) return too_long;
     text.append(buffer.data(), static_cast<std::size_t>(count));
   }
 }
@@ -81,12 +88,14 @@ Result<std::string> from_utf16(std::string bytes) {
 
 }  // namespace
 
-Result<std::string> read_input(const std::string& path) {
+Result<std::string> read_input(const std::string& path) try {
   auto text = read_to_end(exec::Fd(path == "-" ? dup(STDIN_FILENO) : open(path.c_str(), O_RDONLY | O_CLOEXEC)));
   if (text) text = decompressed(std::move(*text));
   if (text) text = from_utf16(std::move(*text));
   if (!text) return fail(Errc::io, "cannot read {}: {}", path, text.error().text);
   return text;
+} catch (const std::bad_alloc&) {  // the size of a pipe, or of compressed data, is not known beforehand
+  return fail(Errc::io, "cannot read {}: not enough memory; use a shorter period", path);
 }
 
 Result<std::string> client_output(const std::string& slurm_conf, const std::vector<std::string>& argv) {

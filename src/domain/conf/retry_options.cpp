@@ -35,7 +35,8 @@ Result<void> set_retry_on(std::string_view value, RetryOptions& out) {
 
 template <std::optional<std::uint16_t> RetryOptions::* percent>
 Result<void> set_retry_factor(std::string_view value, RetryOptions& out) {
-  const bool is_plain = value.ends_with('x') && value.find_first_not_of("0123456789.") == value.size() - 1;
+  const bool is_plain =
+      (value.ends_with('x') || value.ends_with('X')) && value.find_first_not_of("0123456789.") == value.size() - 1;
   const double factor = is_plain ? parse_decimal(value.substr(0, value.size() - 1)).value_or(0) : 0;
   if (factor < 1 || factor > 100)
     return fail(Errc::einval, "'{}' is not allowed; allowed: a factor from 1x to 100x, such as 1.5x", value);
@@ -77,6 +78,28 @@ std::unexpected<Error> option_error(std::string_view where, std::string_view why
   return fail(Errc::einval, "{}", text);
 }
 
+/// For sbatch, a comment begins at any "#". For a shell, it begins only with a word.
+Result<std::vector<std::string>> split_directive(std::string_view text, bool has_hashes_in_words) {
+  if (text.size() > kDirectiveBytesMax) return fail(Errc::einval, "longer than {} bytes", kDirectiveBytesMax);
+  std::vector<std::string> words;
+  char quote = 0;
+  bool is_in_word = false;
+  for (const char each : text) {
+    if (quote == 0 && each == '#' && !(has_hashes_in_words && is_in_word)) break;
+    if (quote == 0 && kDirectiveBlanks.contains(each)) {
+      is_in_word = false;
+      continue;
+    }
+    if (!std::exchange(is_in_word, true)) words.emplace_back();
+    if (quote == 0 ? each == '"' || each == '\'' : each == quote)
+      quote = quote == 0 ? each : '\0';
+    else
+      words.back() += each;
+  }
+  if (quote != 0) return fail(Errc::einval, "a quote is not closed");
+  return words;
+}
+
 /// "--name=value" or "--name value".
 Result<void> read_retry_words(const std::vector<std::string>& words, RetryOptions& out) {
   for (std::size_t i = 0; i < words.size(); ++i) {
@@ -99,12 +122,65 @@ Result<void> read_retry_line(std::string_view line, RetryOptions& out) {
   if (!same_word(line.substr(0, kPrefix.size()), kPrefix)) return {};
   const std::string_view rest = line.substr(kPrefix.size());
   if (line.starts_with(kPrefix) && (rest.empty() || kDirectiveBlanks.contains(rest.front()))) {
-    FLURM_TRY(const auto words, directive_words(rest));
+    FLURM_TRY(const auto words, split_directive(rest, true));
     return read_retry_words(words, out);
   }
   if (rest.contains("--retry") || rest.contains("--stall"))
     return fail(Errc::einval, "the line must start with #FLURM and a space");
   return {};
+}
+
+/// Follows the commands of a shell script far enough to tell where it only quotes text, such as another job's script.
+class ScriptBody {
+ public:
+  bool has_begun() const { return has_begun_; }
+  bool is_in_text() const { return quote_ != 0 || !delimiter_.empty(); }
+
+  void add(std::string_view line) {
+    has_begun_ = true;
+    if (!delimiter_.empty()) {
+      if (line == delimiter_) delimiter_ = {};
+      return;
+    }
+    for (std::size_t at = 0; at < line.size(); ++at) {
+      const char each = line[at];
+      if (each == '\\' && quote_ != '\'')
+        ++at;
+      else if (quote_ == 0 ? each == '"' || each == '\'' : each == quote_)
+        quote_ = quote_ == 0 ? each : '\0';
+      else if (quote_ == 0 && each == '#' && (at == 0 || kDirectiveBlanks.contains(line[at - 1])))
+        return;
+      else if (quote_ == 0 && line.substr(at).starts_with("<<"))
+        at = begin_here_document(line, at);
+    }
+  }
+
+ private:
+  /// Returns the position of the operator's last "<".
+  std::size_t begin_here_document(std::string_view line, std::size_t at) {
+    if (line.substr(at).starts_with("<<<")) return at + 2;
+    const std::string_view word = line.substr(std::min(line.find_first_not_of("<-\\'\" \t", at), line.size()));
+    delimiter_ = word.substr(0, word.find_first_of("'\" \t;|&<>)"));
+    return at + 1;
+  }
+
+  std::string_view delimiter_;  // of a here-document
+  char quote_ = 0;
+  bool has_begun_ = false;
+};
+
+/// A line that looks like a directive, but would not be read as one.
+Result<void> check_not_hidden(std::string_view line, bool is_in_header) {
+  const std::size_t at = line.find("#FLURM");
+  if (at == line.npos || (!line.substr(at).contains("--retry") && !line.substr(at).contains("--stall"))) return {};
+  const std::string_view before = line.substr(0, at);
+  if (before.contains('\r')) return fail(Errc::einval, "the lines end with CR; save the script with LF line ends");
+  const auto is_visible = [](unsigned char each) { return each > ' ' && each < 0x80; };
+  if (std::ranges::any_of(before, is_visible)) return {};
+  if (at != 0)
+    return fail(Errc::einval, "the line begins with a no-break space or another invisible character; remove it");
+  if (is_in_header) return {};
+  return fail(Errc::einval, "it follows the first command, where it has no effect; move it up, or write ##FLURM");
 }
 
 Result<RetryRule> parse_retry_rule(std::string_view text) {
@@ -144,37 +220,22 @@ void RetryOptions::complete_with(const RetryOptions& other) {
   if (!stall_file) stall_file = other.stall_file;
 }
 
-Result<std::vector<std::string>> directive_words(std::string_view text) {
-  if (text.size() > kDirectiveBytesMax) return fail(Errc::einval, "longer than {} bytes", kDirectiveBytesMax);
-  std::vector<std::string> words;
-  char quote = 0;
-  bool is_in_word = false;
-  for (const char each : text) {
-    if (quote == 0 && each == '#') break;
-    if (quote == 0 && kDirectiveBlanks.contains(each)) {
-      is_in_word = false;
-      continue;
-    }
-    if (!std::exchange(is_in_word, true)) words.emplace_back();
-    if (quote == 0 ? each == '"' || each == '\'' : each == quote)
-      quote = quote == 0 ? each : '\0';
-    else
-      words.back() += each;
-  }
-  if (quote != 0) return fail(Errc::einval, "a quote is not closed");
-  return words;
-}
+Result<std::vector<std::string>> directive_words(std::string_view text) { return split_directive(text, false); }
 
 Result<RetryOptions> read_retry_directives(std::string_view script) {
   RetryOptions options;
+  if (!script.contains("--retry") && !script.contains("--stall") && !script.contains("#FLURM")) return options;
+  ScriptBody body;
   for (std::size_t number = 1; !script.empty(); ++number) {
     std::string_view line = script.substr(0, script.find('\n'));
     script.remove_prefix(std::min(line.size() + 1, script.size()));
     line.remove_prefix(std::min(line.find_first_not_of(kDirectiveBlanks), line.size()));
     if (line.empty()) continue;
-    if (!line.starts_with('#')) break;
-    if (const auto read = read_retry_line(line, options); !read)
-      return fail(Errc::einval, "#FLURM in line {} of the script: {}", number, read.error().text);
+    const bool is_in_header = !body.has_begun() && line.starts_with('#');
+    Result<void> read = body.is_in_text() ? Result<void>() : check_not_hidden(line, is_in_header);
+    if (read && is_in_header) read = read_retry_line(line, options);
+    if (!read) return fail(Errc::einval, "#FLURM in line {} of the script: {}", number, read.error().text);
+    if (!is_in_header) body.add(line);
   }
   return options;
 }

@@ -36,6 +36,23 @@ TEST(Directives, have_the_syntax_of_sbatch) {
   EXPECT_EQ(*options, (conf::RetryOptions{3, model::retry_on::node | model::retry_on::oom, 200, 150, 600, "a #b"}));
 }
 
+TEST(Directives, a_hash_inside_a_word_begins_no_comment) {
+  EXPECT_EQ(read_script("#FLURM --stall-file=run#1.log #why").value().stall_file, "run#1.log");
+}
+
+TEST(Directives, a_line_that_would_be_dropped_is_an_error) {
+  for (const char* script :
+       {"set -e\n#FLURM --retry=3", "\u00a0#FLURM --retry=3", "\ufeff#FLURM --retry=3", "\u00a0\n#FLURM --retry=3",
+        "# why\r#FLURM --retry=3\rtrue\r", "cat <<E\nit's\nE\necho 'a' # it's\n  #FLURM --stall-timeout=1"})
+    EXPECT_FALSE(read_script(script)) << script;
+}
+
+TEST(Directives, of_a_quoted_script_are_not_the_jobs) {
+  for (const char* script : {"sbatch <<-'E'\n#!/bin/sh\n#FLURM --retry=3\nE", "echo '#!/bin/sh\n#FLURM --retry=3\n'",
+                             "echo '#FLURM --retry=3' >>job", "true\n##FLURM --retry=3"})
+    EXPECT_TRUE(read_script(script).value().empty()) << script;
+}
+
 TEST(Directives, a_misspelt_line_is_an_error) {
   for (const char* line :
        {"#FLURM --retries=3", "#FLURM retry=3", "#FLURM--retry=3", "#flurm --retry=3", "#FLURM --retry",

@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 #include <algorithm>
+#include <array>
 
 #include "acct/edit.hpp"
 #include "workload/limits.hpp"
@@ -37,6 +38,17 @@ Row split_dump_fields(std::string_view text) {
   return fields;
 }
 
+/// A spreadsheet may have columns of its own. One that begins like a limit is kept, and is an error if it is misspelt.
+Record without_own_columns(Record record) {
+  constexpr std::array<std::string_view, 16> kBeginnings{"acc", "clu", "def", "fai", "fla", "gra", "grp", "lim",
+                                                         "max", "min", "par", "pre", "pri", "qos", "sha", "us"};
+  std::erase_if(record, [&](const auto& field) {
+    return field.first != "name" &&
+           std::ranges::none_of(kBeginnings, [&](std::string_view each) { return field.first.starts_with(each); });
+  });
+  return record;
+}
+
 template <class Entity>
 Result<void> set_fields(acct::Books& books, Entity& entity, const Record& record) {
   constexpr std::size_t kNamesMax = 10'000;
@@ -69,10 +81,10 @@ Result<void> Accounts::read(std::string_view text) {
       return fail(Errc::einval,
                   "the ParentName column is missing. Use 'sacctmgr dump', or:\n  sacctmgr -P show assoc format={}",
                   kAssocFormat);
-    return table->for_each_record([&](Record record) { return put_assoc(std::move(record)); });
+    return table->for_each_record([&](Record record) { return put_assoc(without_own_columns(std::move(record))); });
   }
   if (auto table = Table::open(text, kQosColumns))
-    return table->for_each_record([&](Record record) { return put_qos(std::move(record)); });
+    return table->for_each_record([&](Record record) { return put_qos(without_own_columns(std::move(record))); });
   return read_dump(text);
 }
 

@@ -97,6 +97,12 @@ TEST(Swf, ReadsJobsOfAPeriod) {
   EXPECT_EQ(read.skipped.size(), 2U);
 }
 
+TEST(Accounts, IgnoreAColumnOfTheSiteButNoMisspeltLimit) {
+  Accounts accounts{conf::Config()};
+  EXPECT_TRUE(accounts.read("Name|Priority|Notes\nnormal|0|ask Bob\n"));
+  EXPECT_FALSE(accounts.read("Name|Priority|MaxJbosPU\nnormal|0|1\n"));
+}
+
 TEST(Accounts, InheritLimitsAndAddWhatIsMissing) {
   Accounts accounts{conf::Config()};
   ASSERT_TRUE(

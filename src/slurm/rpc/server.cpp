@@ -19,6 +19,7 @@
 #include "io/worker.hpp"
 #include "rpc/forward.hpp"
 #include "rpc/frames.hpp"
+#include "rpc/oversized_submission.hpp"
 #include "rpc/unclaimed.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/persist.hpp"
@@ -221,6 +222,12 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
     } else {
       refuse(connection, frame.error());
     }
+    if (frame.error().code != Errc::protocol_insane_length) co_return;
+    connection.waiting = true;  // it gives way like a silent connection
+    auto refusing = refuse_oversized_submission(connection.stream, connection.buffer, options.frame_bytes_max,
+                                                io::Deadline::in_ms(options.request_timeout_ms));
+    co_await refusing;
+    connection.waiting = false;
     co_return;
   }
 

@@ -53,14 +53,15 @@ class Drain(unittest.TestCase):
                 terminal.see(f"status {status}")
             self.assertEqual(self.is_disabled(), status == 0)
 
-    def test_a_script_is_warned(self):
+    def test_a_script_is_refused(self):
         c = self.c
-        for words, is_warned in ((["n1"], True), (["NodeName=n1"], True), (["debug"], True), (["--reason=n1"], False),
-                                 (["upgrade"], False)):
+        for words, is_refused in ((["n1"], True), (["NodeName=n1"], True), (["debug"], True), (["--reason=n1"], False),
+                                  (["upgrade"], False)):
             done = c.tool("drain", *words)
-            self.assertEqual((done.returncode, "warning" in done.stderr, self.is_disabled()), (0, is_warned, True))
+            self.assertEqual((done.returncode, "--reason" in done.stderr, self.is_disabled()),
+                             (int(is_refused), is_refused, not is_refused))
             self.assertIn("State=RESUME", c.tool("resume", "n1").stderr)
-            self.assertTrue(self.is_disabled())
+            self.assertEqual(self.is_disabled(), not is_refused)
             c.flurm("resume")
 
     def test_health_counts_drained_nodes(self):

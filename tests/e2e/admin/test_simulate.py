@@ -6,6 +6,7 @@ import json
 import lzma
 import os
 import pathlib
+import resource
 import subprocess
 import sys
 
@@ -146,6 +147,12 @@ class Files(Case):
         self.assertEqual(json.loads(self.flurm("--jobs=-", "--json", input=data.decode())), self.result)
         (self.dir / "jobs").write_bytes(gzip.compress(data)[:-5])
         self.assertIn("gzip failed", self.flurm("--jobs=jobs", status=1))
+
+    def test_a_huge_file_is_refused_without_being_read(self):
+        self.starts([job()])
+        os.truncate(self.dir / "jobs", 5 << 30)
+        self.assertIn("more than 4 GiB", self.flurm("--jobs=jobs", status=1, preexec_fn=lambda: resource.setrlimit(
+            resource.RLIMIT_AS, (2 << 30, 2 << 30))))
 
     def test_mistakes(self):
         self.starts([job()])

@@ -7,6 +7,7 @@ import struct
 import unittest
 
 from harness.cluster import REAL, ClusterTest, is_root, main
+from harness.configured import Configured
 
 
 def sbatch_errors(cluster, *options, script=None):
@@ -14,6 +15,14 @@ def sbatch_errors(cluster, *options, script=None):
     options = options if script is not None else options + ("--wrap", "true")
     text = cluster.refused("sbatch", *options, stdin=None if script is None else "#!/bin/sh\n" + script + "\n")
     return [line.removeprefix("sbatch: error: ") for line in text.splitlines()]
+
+
+@unittest.skipIf(REAL or not is_root(), "FLURM's own message; the site needs root")
+class Oversized(unittest.TestCase):
+    def test_a_script_beyond_the_limit_of_a_message(self):
+        with Configured(release="24.11") as c:
+            self.assertRegex(sbatch_errors(c, script="# " + "x" * (65 << 20))[0],
+                             r"the script and the environment are too long: \d+ bytes \(limit 67108864\)")
 
 
 class Refusals(ClusterTest):
@@ -86,8 +95,13 @@ class Refusals(ClusterTest):
         self.assertEqual(self.c.job(job)["Partition"], "one")
 
     def test_huge_script(self):
-        self.assertEqual(self.sbatch_error(script="# " + "x" * 30000),
-                         "Batch job submission failed: Pathname of a file, directory or other parameter too long")
+        self.assertEqual(sbatch_errors(self.c, script="# " + "x" * 30000),
+                         ["the script has 30013 bytes, but max_script_size is 20000",
+                          "Batch job submission failed: Pathname of a file, directory or other parameter too long"])
+
+    def test_a_long_text_is_named_with_its_limit(self):
+        self.assertRegex(self.c.refused("sbatch", "--comment=" + "x" * 2000, "--wrap=true"),
+                         r"comment is too long: 2000 bytes \(limit 1024\)")
 
     def test_unknown_jobs(self):
         self.assertIn("Invalid job id specified", self.c.try_run("scancel", "-v", "4242").stderr)

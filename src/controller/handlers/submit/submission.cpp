@@ -25,6 +25,7 @@ bool explained(const Error& error) {
     case Errc::invalid_partition_name:
     case Errc::requested_node_config_unavailable:
     case Errc::fed_no_valid_clusters:
+    case Errc::pathname_too_long:
       return !error.text.empty();
     case Errc::access_denied:
       return error.text == kOnlyAdminsReboot;
