@@ -3,7 +3,6 @@
 #include "exec/task.hpp"
 
 #include <fcntl.h>
-#include <linux/close_range.h>
 #include <linux/mempolicy.h>
 #include <sched.h>
 #include <signal.h>
@@ -23,6 +22,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/descriptors.hpp"
 #include "base/sanitizers.hpp"
 #include "exec/pass_fd.hpp"
 #include "exec/task_prolog.hpp"
@@ -196,7 +196,7 @@ class Child {
     if (is_outside(0) || is_outside(1) || is_outside(2))
       if (const auto started = start_opener(); !started) give_up(started.error());
     if (setns(spec_.mount_namespace, CLONE_NEWNS) != 0)
-      give_up({Errc::node_io_error, fmt::format("cannot enter the job's mount namespace: {}", std::strerror(errno))});
+      give_up({Errc::node_fork_failed, fmt::format("cannot enter the job's mount namespace: {}", std::strerror(errno))});
   }
 
   Result<void> start_opener() {
@@ -333,7 +333,7 @@ class Child {
     for (std::size_t i = 1; i < argv.size(); ++i) words_.push_back(const_cast<char*>(argv[i].c_str()));
     for (std::string& argument : of_all_.arguments) words_.push_back(argument.data());
     words_.push_back(nullptr);
-    if (!spec_.hooks) close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);  // whatever was not opened by us
+    if (!spec_.hooks) close_descriptors_on_exec(3);  // whatever was not opened by us
     if (spec_.kept_fd >= 0) fcntl(spec_.kept_fd, F_SETFD, 0);
     if (!of_all_.rlimits) of_all_.rlimits = take_rlimits(env_, spec_.rlimit_mask);
     if (spec_.container) {

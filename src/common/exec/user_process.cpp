@@ -14,6 +14,7 @@
 #include <cstring>
 #include <initializer_list>
 
+#include "base/descriptors.hpp"
 #include "exec/pass_fd.hpp"
 #include "exec/process_tracker.hpp"
 #include "exec/signal_actions.hpp"
@@ -136,10 +137,10 @@ bool hold_file(int socket, int file) { return send_with_fd(socket, "f", file) ==
 bool close_descriptors_except(std::span<const int> kept) {
   int first = 3;
   for (const int fd : kept) {
-    if (fd > first && close_range(first, fd - 1, 0) != 0) return false;
+    if (fd > first && !close_descriptors(first, fd - 1)) return false;
     first = std::max(first, fd + 1);
   }
-  return close_range(first, ~0U, 0) == 0;
+  return close_descriptors(first);
 }
 
 }  // namespace flurm::exec

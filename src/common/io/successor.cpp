@@ -2,7 +2,6 @@
 #include "io/successor.hpp"
 
 #include <fcntl.h>
-#include <linux/close_range.h>
 #include <netinet/in.h>
 #include <unistd.h>
 
@@ -13,6 +12,7 @@
 #include <cstring>
 #include <set>
 
+#include "base/descriptors.hpp"
 #include "base/log.hpp"
 #include "fmt/format.h"
 
@@ -134,7 +134,7 @@ Error run_successor(const Successor& successor) {
   for (const auto& [name, value] : successor.environment) environment.push_back(name + "=" + value);
   environment.push_back(fmt::format("{}={}", kVariable, list));
   // Libraries open files without close-on-exec.
-  close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
+  close_descriptors_on_exec(3);
   for (const int fd : sockets().kept) fcntl(fd, F_SETFD, 0);
   execve(successor.program.c_str(), pointers_to(successor.argv).data(), pointers_to(environment).data());
   const int error = errno;

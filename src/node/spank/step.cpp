@@ -3,12 +3,12 @@
 
 #include <fcntl.h>
 #include <grp.h>
-#include <linux/close_range.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/descriptors.hpp"
 #include "exec/fd.hpp"
 #include "exec/spawn.hpp"
 
@@ -50,7 +50,7 @@ Result<PamSession> open_session(const exec::StepLaunch& launch) {
   for (const std::string& path : exec::matching_paths("/proc/self/fd/*"))
     if (const int fd = std::atoi(&path[path.rfind('/') + 1]); fcntl(fd, F_GETFD) == 0) inherited.push_back(fd);
   auto session = PamSession::open(launch.user.name, launch.pam_host);
-  close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
+  close_descriptors_on_exec(3);
   for (const int fd : inherited) fcntl(fd, F_SETFD, 0);
   return session;
 }

@@ -97,6 +97,13 @@ Result<void> StepDirectory::write_state(const exec::StepState& state) {
   return {};
 }
 
+Result<void> StepDirectory::sync_state() {
+  const Fd spool(openat(fd_.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  for (const int fd : {state_file_.get(), fd_.get(), spool.get()})
+    if (fsync(fd) != 0) return fail(Errc::io, "cannot sync {}/{}.state: {}", path_, base_, std::strerror(errno));
+  return {};
+}
+
 void StepDirectory::remove_script() { unlinkat(fd_.get(), std::string(exec::kScriptName).c_str(), 0); }
 
 void StepDirectory::remove() {

@@ -27,6 +27,8 @@ class StepDirectory {
   Result<void> begin(const exec::StepKey& key);
   /// Writes the state file. Who reads it at that moment may see a torn one, and looks again. Errors: io.
   Result<void> write_state(const exec::StepState& state);
+  /// Makes the state file survive a power loss. Blocks. Errors: io.
+  Result<void> sync_state();
   void remove_script();
   /// Takes back all of the above, and the directory when that leaves it empty.
   void remove();

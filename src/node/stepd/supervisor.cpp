@@ -322,6 +322,9 @@ void Supervisor::finish(std::int32_t slurm_rc) {
       give_up_at_ms_ = oom_check_at_ms_ = 0;
   if (directory_ && is_batch()) directory_->remove_script();
   publish(exec::StepFrame::ended);
+  // A controller usually has the status sooner, and then releases the step, so short jobs do not wait for the disk.
+  constexpr std::uint64_t kSyncAfterMs = 500;
+  if (directory_ && is_batch()) sync_at_ms_ = monotonic_ms() + kSyncAfterMs;
 }
 
 // --- telling ------------------------------------------------------------------------------------------------------
@@ -341,7 +344,7 @@ exec::StepState Supervisor::state() const {
   state.profile_interval_s = launch_.profile_interval_s;
   state.profile = launch_.profile;
   state.sluid = launch_.sluid;
-  if (launch_.devices.sequence != 0) state.devices = launch_.devices;
+  state.devices = launch_.devices;  // the next daemon must know that the job has GPUs
   state.mpi_job_id = launch_.mpi_job_id;
   state.het_job_id = launch_.het_job_id;
   if (launch_.cgroup) state.cgroup = launch_.cgroup->path;
@@ -402,7 +405,8 @@ int Supervisor::poll_timeout_ms() const {
   std::uint64_t next = ~std::uint64_t{0};
   for (const std::uint64_t at :
        {kill_at_ms_, stop_at_ms_, sample_at_ms_, epilog_kill_at_ms_, exits_told_at_ms_, wound_up_ ? drained_by_ms_ : 0,
-        look_again_at_ms_, energy_at_ms_, give_up_at_ms_, deputy_at_ms_, oom_check_at_ms_, orphan_check_at_ms_}) {
+        look_again_at_ms_, energy_at_ms_, give_up_at_ms_, deputy_at_ms_, oom_check_at_ms_, orphan_check_at_ms_,
+        sync_at_ms_}) {
     if (at != 0) next = std::min(next, at);
   }
   if (next == ~std::uint64_t{0}) return -1;
@@ -412,6 +416,10 @@ int Supervisor::poll_timeout_ms() const {
 
 void Supervisor::handle_timers() {
   const std::uint64_t now = monotonic_ms();
+  if (sync_at_ms_ != 0 && sync_at_ms_ <= now && !released_) {
+    sync_at_ms_ = 0;
+    if (const auto synced = directory_->sync_state(); !synced) log_line(synced.error().text);
+  }
   if (kill_at_ms_ != 0 && kill_at_ms_ <= now) kill_everything();
   if (give_up_at_ms_ != 0 && give_up_at_ms_ <= now) give_up();
   if (epilog_kill_at_ms_ != 0 && epilog_kill_at_ms_ <= now) {

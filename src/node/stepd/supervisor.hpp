@@ -262,6 +262,7 @@ class Supervisor {
 
   std::uint64_t kill_at_ms_ = 0, stop_at_ms_ = 0, sample_at_ms_ = 0, epilog_kill_at_ms_ = 0, exits_told_at_ms_ = 0,
                 drained_by_ms_ = 0, look_again_at_ms_ = 0, energy_at_ms_ = 0, give_up_at_ms_ = 0, oom_check_at_ms_ = 0;
+  std::uint64_t sync_at_ms_ = 0;      ///< of a script's exit status
   std::uint64_t drain_pause_ms_ = 1;  ///< between looks whether the clients have got everything; grows
   std::uint64_t kill_pause_ms_ = 0;   ///< between attempts; grows
 };

@@ -17,6 +17,8 @@
 
 #include "stepd/supervisor.hpp"
 
+#include "base/descriptors.hpp"
+
 namespace flurm::stepd {
 namespace {
 
@@ -44,7 +46,7 @@ Result<exec::Fd> start_deputy(const std::string& conf_file, const std::string& n
   setsid();
   sigprocmask(SIG_SETMASK, &none, nullptr);
   dup2(theirs.get(), 0);
-  close_range(3, ~0U, 0);
+  close_descriptors(3);
   execve(program.c_str(), const_cast<char**>(argv.data()), const_cast<char**>(env.data()));
   _exit(1);
 }

@@ -344,12 +344,13 @@ bool Supervisor::handle_report(Task& task) {
     const auto code = static_cast<std::int32_t>(report->error->code);
     const bool is_unconfined = report->error->code == Errc::node_setup_environment;
     if (is_unconfined) launch_.node_fault = report->error->text;
-    if (is_batch() && !is_unconfined) {
+    if (is_batch() && report->error->code == Errc::node_io_error) {
       // The controller learns of streams that cannot be opened through the exit status, as from slurmstepd.
       stream_error_ = static_cast<std::uint32_t>(code);
     } else {
       tell_user(report->error->text);
-      fail_launch(code);
+      // A controller would drain the node for most other codes. The node daemon tests whether it deserves that.
+      fail_launch(is_batch() && !is_unconfined ? static_cast<std::int32_t>(Errc::node_fork_failed) : code);
     }
   }
   if (report->ended) end_reports(task);

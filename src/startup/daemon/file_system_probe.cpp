@@ -8,6 +8,8 @@
 #include <unistd.h>
 #include <cerrno>
 
+#include "base/descriptors.hpp"
+
 namespace flurm::daemon {
 namespace {
 
@@ -16,7 +18,7 @@ constexpr int kProbeTimeoutS = 3;
 /// Its exit closes `pipe_end`. If it hangs, it must hold no port or terminal of the daemon.
 [[noreturn]] void probe_and_exit(const char* path, int pipe_end) {
   dup2(pipe_end, 0);
-  close_range(1, ~0U, 0);
+  close_descriptors(1);
   alarm(2 * kProbeTimeoutS);
   struct statvfs about{};
   statvfs(path, &about);
