@@ -128,7 +128,7 @@ void add_retry_status(Report& report, const model::Job& job) {
                      : request.retry_count == 0
                          ? "A stall ends the job."
                          : fmt::format("Retries used: {} of {}.", recovery.retries, request.retry_count);
-  const std::string avoided = flurm::recovery::avoided_nodes(job).str();
+  const std::string avoided = recovery.avoided_nodes;
   if (!job.state.ended() && !avoided.empty()) text += fmt::format(" The job avoids {}.", avoided);
   if (recovery.stalled_at && (job.state.running() || job.state.suspended())) {
     text += " The job has stalled. " + recovery.evidence;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "acct/limit_reason.hpp"
+#include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "conf/values.hpp"
 #include "fmt/ranges.h"
@@ -155,6 +156,8 @@ class AvailabilityReport {
     remark(!sees_nodes, "Only operators can see what is free (PrivateData=nodes).");
     remark(state_.drain.on, "At present, " + state_.drain.text() + ".");
     remark(options_.job.reservation.has_value(), "What is free, and the largest jobs, are without the reservation.");
+    const std::string paused = paused_nodes();
+    remark(!paused.empty(), fmt::format("Your jobs avoid {} for now, because several of them failed there.", paused));
     remark(!options_.ignored.empty(), fmt::format("Not considered: {}.", fmt::join(options_.ignored, ", ")));
     return {Json::object().set("partitions", list).set("remarks", remarks), text.substr(text.empty() ? 0 : 1)};
   }
@@ -169,6 +172,15 @@ class AvailabilityReport {
   }
   static std::string line(const std::string& partition, const std::string& text) {
     return printable(fmt::format("  {:<16} {}", partition, text)) + "\n";
+  }
+
+  std::string paused_nodes() const {
+    const model::UserFailures* user = viewer_.is_known() ? state_.user_failures.find(viewer_.uid) : nullptr;
+    if (!user || !limits_.policy.avoids_failed_nodes) return "";
+    std::vector<std::string> names;
+    for (const model::UserFailures::Streak& streak : user->streaks)
+      if (streak.avoids_at(now_) && streak.paused_until(now_) > now_) names.push_back(streak.node);
+    return compress_hosts_sorted(names);
   }
 
   void find_offers(std::vector<PartitionAnswer>& answers) {

@@ -131,13 +131,13 @@ void add_failed_nodes(Report& report, const State& state, PolicyMode mode, const
   Json list = Json::list();
   for (const Streak& streak : user->streaks) {
     if (!streak.avoids_at(now)) continue;
-    const std::string text =
-        fmt::format("The last {} runs of this user on {} failed. {}", streak.failures, streak.node,
-                    mode == PolicyMode::act ? fmt::format("The user's jobs avoid it until {}, unless they need it.",
-                                                          local_time_text(streak.last + model::UserFailures::kAvoidsS))
-                                            : fmt::format("To avoid it, submit with --exclude={}.", streak.node));
+    const TimeS until = streak.paused_until(job.state.pending() ? job.submit_time : now);
+    const std::string text = fmt::format(
+        "The last {} runs of this user on {} failed. {}The user's jobs prefer other nodes until one succeeds there.",
+        streak.failures, streak.node,
+        until > now ? fmt::format("It is paused for this user until {}. ", local_time_text(until)) : "");
     report.text += fmt::format("{}  {}\n", list.empty() ? "\nFailing nodes\n" : "", text);
-    list.add(Json::object().set("node", streak.node).set("is_avoided", mode == PolicyMode::act).set("text", text));
+    list.add(Json::object().set("node", streak.node).set("is_avoided", true).set("text", text));
   }
   if (!list.empty()) report.json.set("failed_nodes", list);
 }

@@ -128,6 +128,11 @@ void NodeMonitor::look() {
   if (!timer_.running()) return;
   const auto state = context_.replica.snapshot();
   const auto last = std::exchange(last_state_, state);
+  // Earlier formats have not kept which nodes have a SPANK epilog.
+  if (last->format < model::kSafeDefaults && state->format >= model::kSafeDefaults)
+    for (auto& [id, watch] : watched_)
+      if (const Node* node = state->node(id); node && !node->version.empty())
+        watch.look_again = std::max(watch.look_again, steady_now());
   PersistentMap<Node>::diff(last->nodes, state->nodes, [&](std::uint64_t, const auto& before, const auto& node) {
     if (!before || !node) return;
     if (const auto watch = watched_.find(node->id); watch != watched_.end()) {

@@ -8,6 +8,25 @@
 #include "state/retries.hpp"
 
 namespace flurm::ctld {
+namespace {
+
+/// Such a task waits for a file system or a device, and the job's other tasks for it. Empty if there is none.
+io::Task<std::string> node_with_sleeping_task(Delivery& delivery, Replica::Snapshot state,
+                                              std::shared_ptr<const model::Job> job) {
+  const std::string request = codec::pack(wire::JobUsageRequest{job->id.v}, wire::kNewestVersion);
+  for (const model::NodeShare& share : job->allocation->shares) {
+    const model::Node* node = state->node(share.node);
+    if (!node || runs_slurmd(*node) || node->has(model::node_flag::no_respond)) continue;
+    auto asking = delivery.ask(*node, wire::kJobSleep, request);
+    const Result<rpc::Response> response = co_await asking;
+    if (response && response->is<wire::ReturnCode>() &&
+        static_cast<Errc>(response->as<wire::ReturnCode>().return_code) == Errc::eagain)
+      co_return node->config.name;
+  }
+  co_return "";
+}
+
+}  // namespace
 
 StallWatch::StallWatch(ControllerContext& context, Delivery& delivery)
     : context_(context), delivery_(delivery), timer_(context.loop, [this] { beat(); }) {}
@@ -66,7 +85,12 @@ io::Task<std::string> StallWatch::sample(JobPtr job, std::shared_ptr<Watch> watc
   co_await turn;
   const std::uint64_t begin_ms = io::monotonic_ms();
   auto reading = read_files(job);
-  const Result<Files> files = co_await reading;
+  Result<Files> files = co_await reading;
+  if (files && watch->detector.is_unchanged(files->digest)) {
+    auto looking = node_with_sleeping_task(delivery_, context_.replica.snapshot(), job);
+    if (const std::string node = co_await looking; !node.empty())
+      files = fail(Errc::eagain, "a process on node {} is in uninterruptible sleep", node);
+  }
   gate_.leave(job->request->user_id);
   const std::uint64_t end_ms = io::monotonic_ms();
   const auto unchanged_s = files ? watch->detector.add({files->digest, begin_ms, end_ms}) : std::nullopt;

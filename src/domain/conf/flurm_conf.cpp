@@ -104,7 +104,7 @@ Result<void> retry_rule(std::string_view value, FlurmConf& out) {
 
 Result<void> bad_nodes(std::string_view value, FlurmConf& out) {
   FLURM_TRY(out.recovery_policy.bad_nodes, parse_bad_nodes(value));
-  out.backfill.avoids_failed_nodes = out.recovery_policy.bad_nodes.mode == PolicyMode::act;
+  out.backfill.avoids_failed_nodes = out.recovery_policy.bad_nodes.mode != PolicyMode::off;
   return {};
 }
 

@@ -79,7 +79,7 @@ struct IdleGpus {
 /// Only jobs that have stalled, left GPUs idle or were considered for a retry have this.
 struct Recovery {
   std::uint16_t retries = 0;  ///< that it has used
-  std::string avoided_nodes;  ///< the part of JobRequest::exc_nodes that retries have added
+  std::string avoided_nodes;  ///< that have failed it; before format 22, they are also in JobRequest::exc_nodes
 
   // Of the present run.
   TimeS stalled_at;

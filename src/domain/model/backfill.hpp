@@ -29,7 +29,7 @@ struct BackfillPolicy {
   std::uint32_t guard_s = 48 * 3600;
   /// The wait after which resources are reserved even if jobs without a time limit hold them.
   std::uint32_t starvation_s = kInfinite32;
-  bool avoids_failed_nodes = false;  ///< BadNodes is in mode act
+  bool avoids_failed_nodes = true;  ///< BadNodes is not in mode off
   /// Plans with predicted run times instead of time limits. Implies shortest_first.
   bool uses_predictions = false;
   bool packs_shards = false;

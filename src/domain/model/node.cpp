@@ -3,6 +3,7 @@
 #include "model/node.hpp"
 
 #include "codec/archive.hpp"
+#include "model/format.hpp"
 #include "model/node_health.hpp"
 
 namespace flurm::model {
@@ -123,6 +124,9 @@ void fields(codec::Archive& ar, Node& n) {
   if (!ar.fills() && n.health) health = *n.health;
   ar("health", codec::present_bool(health), codec::since(kJudgesNodes));
   if (ar.fills()) n.health = health ? std::make_shared<const NodeHealth>(std::move(*health)) : nullptr;
+  ar("may_have_epilog", n.may_have_epilog, codec::since(kSafeDefaults));
+  ar("has_renumbered_cores", n.has_renumbered_cores, codec::since(kSafeDefaults));
+  ar("has_renumbered_devices", n.has_renumbered_devices, codec::since(kSafeDefaults));
 }
 
 }  // namespace flurm::model

@@ -93,6 +93,8 @@ struct Node {
   TimeS resume_after;                      // when it returns to service by itself
   std::optional<std::string> topology;     // set by scontrol, in place of the configured one
   std::shared_ptr<const NodeHealth> health;  // model/node_health.hpp; null: nothing is known
+  bool may_have_epilog = false;  // of a SPANK plugin: its daemon has said so, or is a slurmd, which does not say
+  bool has_renumbered_cores = false, has_renumbered_devices = false;  // under its jobs: state/renumbering.hpp
 
   // use
   std::vector<JobId> jobs;                 // hold resources here, sorted; suspended ones too

@@ -1,7 +1,10 @@
 // model/node_health.cpp — see node_health.hpp.
 #include "model/node_health.hpp"
 
+#include <algorithm>
+
 #include "codec/archive.hpp"
+#include "model/format.hpp"
 
 namespace flurm::model {
 
@@ -10,6 +13,11 @@ std::string_view event_name(NodeHealth::Event::Kind kind) {
       {"suspect", "quarantine", "reboot", "drain", "check_passed", "check_failed", "no_check", "resume"});
   const auto index = static_cast<std::size_t>(kind);
   return kNames[index < kNames.size() ? index : 0];
+}
+
+TimeS retry_paused_until(const Job& job) {
+  if (!job.recovery || job.recovery->avoided_nodes.empty()) return {};
+  return std::max(job.eligible_time, job.submit_time) + avoidance_pause_s(job.recovery->retries - 1U);
 }
 
 void fields(codec::Archive& ar, NodeHealth::Evidence& evidence) {
@@ -51,6 +59,9 @@ void fields(codec::Archive& ar, UserFailures::Streak& streak) {
   ar("last", streak.last);
   ar("is_avoided", streak.is_avoided);
   ar("can_confirm", streak.can_confirm);
+  ar("pauses", streak.pauses, codec::since(kSafeDefaults));
+  ar("newest_submission", streak.newest_submission, codec::since(kSafeDefaults));
+  ar("works_elsewhere", streak.works_elsewhere, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, UserFailures& user) {

@@ -54,6 +54,19 @@ struct NodeHealth {
 /// The word of the API and the log.
 std::string_view event_name(NodeHealth::Event::Kind kind);
 
+/// For how long jobs rather wait than run on a node that has failed them, after so many earlier pauses.
+constexpr std::int64_t avoidance_pause_s(std::uint32_t earlier_pauses) {
+  constexpr std::int64_t kFirstS = 45;
+  constexpr std::uint32_t kDoublingsMax = 6;
+  return kFirstS << (earlier_pauses < kDoublingsMax ? earlier_pauses : kDoublingsMax);
+}
+
+/// After a pause, the node gets one run of the user, and further ones when that has lasted so long.
+inline constexpr std::int64_t kTrialRunS = 10;
+
+/// Until when a pending retry waits for other nodes than those that have failed it; 0: it avoids none.
+TimeS retry_paused_until(const Job& job);
+
 /// How often a user's runs fail by themselves, and on which nodes they keep failing.
 struct UserFailures {
   static constexpr std::uint32_t kAlways = 1U << 16;
@@ -71,8 +84,17 @@ struct UserFailures {
     std::uint32_t rate = 0;  ///< the user's, before the first of them
     TimeS last;
     bool is_avoided = false;
-    bool can_confirm = true;  ///< the runs had no other node, and no run has succeeded elsewhere since it is avoided
+    bool can_confirm = true;   ///< the runs had no other node, and no run has succeeded elsewhere since it is avoided
+    std::uint32_t pauses = 0;  ///< that were followed by another failure
+    TimeS newest_submission;   ///< of the jobs that have failed
+    bool works_elsewhere = false;  ///< a run has succeeded on another node since the first failure
+    /// The user's jobs prefer other nodes.
     bool avoids_at(TimeS now) const { return is_avoided && now < last + kAvoidsS; }
+    /// Until when a job that was submitted at that time waits for other nodes. If nothing suggests that the node is at
+    /// fault, a new job may be the corrected one, and its pause has not grown.
+    TimeS paused_until(TimeS submitted) const {
+      return last + avoidance_pause_s(submitted > newest_submission && !works_elsewhere ? 0 : pauses);
+    }
     bool operator==(const Streak&) const = default;
   };
 

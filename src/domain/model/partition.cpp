@@ -205,6 +205,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("def_mem_per_gpu", s.def_mem_per_gpu, codec::since(15));
   ar("digest", s.digest, codec::since(17));
   ar("resources", s.resources, codec::since(19));
+  ar("node_epilog", s.node_epilog, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, NodeSet& set) {

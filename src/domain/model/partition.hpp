@@ -165,6 +165,7 @@ struct Settings {
   std::uint32_t requeue_wait_s = 0;         // how long a job waits that starts over; 0: only one that failed does
   bool controller_prolog = false;           // PrologSlurmctld: a program that the leader runs before a job's launch
   bool controller_epilog = false;           // EpilogSlurmctld, at its end
+  bool node_epilog = false;                 // Epilog: no job starts on a node where another is completing
   std::vector<Switch> switches;             // of the first topology: those of a tree are here, not there
   std::vector<Topology> topologies;         // since format 11; the cluster's own first. Empty: a tree of `switches`
   bool topology_optional = false;           // only jobs that ask for it (--switches) heed them

@@ -122,15 +122,26 @@ Streak& streak_on(UserFailures& user, const std::string& node) {
   return list.emplace_back(Streak{.node = node, .rate = user.after_success.value});
 }
 
-/// A user who would avoid more than a quarter of the nodes has a fault of their own, until a run succeeds.
+/// Runs that fail together make the pause grow only once.
+void extend_pause(const WeighedRun& run, Streak& streak) {
+  if (streak.is_avoided && run.now - streak.last >= model::avoidance_pause_s(0)) ++streak.pauses;
+  streak.newest_submission = std::max(streak.newest_submission, run.submitted);
+}
+
+/// A user who would avoid more than half of the nodes has a fault of their own, until a run succeeds. Without pauses,
+/// avoidance was a ban, and the share was a quarter.
 void extend_streaks(const WeighedRun& run, std::span<const NodeOfRun> nodes, UserFailures& user, Weighing& result) {
-  const std::size_t avoided_max = std::clamp<std::size_t>(run.cluster_nodes / 4, 1, kStreaksMax / 2);
-  if (user.fails_everywhere || nodes.empty() || nodes.size() > avoided_max) return;
+  const auto share = [&](std::size_t parts) {
+    return std::clamp<std::size_t>(run.cluster_nodes / parts, 1, kStreaksMax / 2);
+  };
+  const std::size_t avoided_max = share(run.keeps_pauses ? 2 : 4);
+  if (user.fails_everywhere || nodes.empty() || nodes.size() > share(4)) return;
   for (Streak& each : user.streaks)  // a job that is being debugged goes on failing elsewhere
     if (each.is_avoided && each.node != nodes.front().name) each.can_confirm = false;
   for (const NodeOfRun& node : nodes) {
     Streak& streak = streak_on(user, node.name);
     if (streak.is_avoided && nodes.size() == 1) result.blamed_node = node.name;
+    if (run.keeps_pauses) extend_pause(run, streak);
     streak.last = run.now;
     streak.can_confirm = streak.can_confirm && nodes.size() == 1;
     if (is_long_streak(++streak.failures, rate_of(streak.rate))) streak.is_avoided = true;
@@ -170,6 +181,7 @@ Weighing weigh_run(const WeighedRun& run, std::span<NodeOfRun> nodes, UserFailur
   } else {
     for (NodeOfRun& node : nodes) add_success(node, run.now, nodes.size() > 1);
     end_streaks(nodes, user, result);
+    for (Streak& each : user.streaks) each.works_elsewhere = run.keeps_pauses;
   }
   rate.runs = std::min(rate.runs + 1, kRateRunsMax);
   const double next = rate_of(rate.value) + (own_share - rate_of(rate.value)) / (rate.runs + kGuessRuns);

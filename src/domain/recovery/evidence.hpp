@@ -20,6 +20,8 @@ struct WeighedRun {
   bool has_failed = false;
   bool is_outage = false;  ///< its node went down, which ends all runs there at once
   std::size_t cluster_nodes = 0;
+  bool keeps_pauses = false;  ///< the state format has them
+  TimeS submitted;
 };
 
 struct NodeOfRun {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "model/format.hpp"
 #include "model/job_defaults.hpp"
 
 namespace flurm::recovery {
@@ -72,9 +73,10 @@ std::string suspect_node(const model::Job& job, Outcome outcome) {
   return has_one_node && (outcome == Outcome::error || outcome == Outcome::stall) ? job.allocation->nodes : "";
 }
 
-HostSet avoided_nodes(const model::Job& job) {
+HostSet avoided_nodes(const model::Job& job, std::uint16_t format) {
   if (!job.recovery || job.recovery->avoided_nodes.empty()) return {};
-  return HostSet::of(job.recovery->avoided_nodes) & HostSet::of(job.request->exc_nodes.str());
+  const HostSet nodes = HostSet::of(job.recovery->avoided_nodes);
+  return format >= model::kSafeDefaults ? nodes : nodes & HostSet::of(job.request->exc_nodes.str());
 }
 
 Result<Growth> growth_of(const model::Job& job, Outcome outcome) {

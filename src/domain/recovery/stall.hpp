@@ -26,6 +26,7 @@ class StallDetector {
   };
   /// Returns the seconds without a change, if they are a stall.
   std::optional<std::uint64_t> add(const Sample& sample);
+  bool is_unchanged(std::uint64_t digest) const { return first_ && first_->digest == digest; }
   /// The files could not be read, or the job was not supposed to run.
   void interrupt() { first_.reset(); }
   /// When the sample after one at `now_ms` is due.

@@ -292,7 +292,7 @@ bool Pass::is_predicted(const QueueEntry& entry) {
          !plans_licenses(entry) && access_for(entry, *entry.shape).key == 0;
 }
 
-const Shape& Pass::shape_of(const QueueEntry& entry) {
+const Shape& Pass::requested_shape(const QueueEntry& entry) {
   const Shape& own = bootable(entry);
   const Shape& asked = own.anywhere && waited_for_switches(entry) ? *own.anywhere : own;
   if (asked.demand.max_nodes <= asked.demand.min_nodes) return asked;
@@ -308,10 +308,10 @@ const Shape& Pass::shape_of(const QueueEntry& entry) {
 }
 
 Outcome Pass::try_now(const QueueEntry& entry, Holding& holding) {
-  if (const Shape* preferred = layered_shape(entry).preferred.get()) {
-    const Outcome outcome = try_now(entry, *preferred, holding);
-    holding.preferred = outcome == Outcome::placed;
-    if (holding.preferred) return outcome;
+  for (const FirstChoice& choice : first_choices(entry)) {
+    if (try_now(entry, *choice.shape, holding) != Outcome::placed) continue;
+    holding.preferred = choice.has_preferred_features;
+    return Outcome::placed;
   }
   return try_now(entry, shape_of(entry), holding);
 }
@@ -479,6 +479,7 @@ void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, s
         {cluster_.node(share.node).id, share.cpus, share.memory_mib, {share.cores.begin(), share.cores.end()}, share.gres});
   std::ranges::sort(placement.shares, {}, &model::NodeShare::node);
   plan_.starts.push_back(std::move(placement));
+  begin_trials(job_of(entry), holding);
   take_place(entry, std::move(holding));
 }
 
@@ -496,6 +497,7 @@ std::optional<Preemption::Way> Pass::find_way(const QueueEntry& entry, const Bit
     return fits_beside(entry, shape, access, usage, available, holding);
   });
   if (!way) no_way_.insert(key);
+  if (auto waiting = way ? wait_out_pause(entry, available, *way) : std::nullopt) return waiting;
   return way;
 }
 

@@ -129,7 +129,31 @@ class Pass {
   std::pair<TimeS, model::Licenses> earliest_licenses(const QueueEntry& entry, TimeS from,
                                                       std::int64_t duration_s) const;
   void plan_license_releases();
-  const Shape& without_failed_nodes(const QueueEntry& entry);  // pass_avoidance.cpp
+  // pass_avoidance.cpp
+  /// The nodes that have failed a job, or its user's other jobs.
+  struct Avoidance {
+    std::vector<NodeIndex> avoided;  ///< it takes these only if it fits nowhere else
+    std::vector<NodeIndex> paused;   ///< of those: it takes these only if it could never run without them
+    TimeS until;                     ///< when the first pause ends
+  };
+  Avoidance avoidance_of(const model::Job& job) const;
+  /// Until when the user's first run on the node since `failed_at` keeps further ones away; 0: there is no such run.
+  TimeS end_of_trial(std::uint32_t user, NodeIndex node, TimeS failed_at) const;
+  void begin_trials(const model::Job& job, const Holding& holding);
+  /// The shape without these nodes. Null: the other nodes in service could never run it.
+  const Shape* without_nodes(const Shape& shape, ReservationIndex reservation, std::vector<NodeIndex> nodes);
+  const Shape& without_paused_nodes(const Shape& shape, ReservationIndex reservation, const model::Job& job);
+  /// What a job tries before shape_of(), best first: with the features of --prefer, and without avoided nodes.
+  struct FirstChoice {
+    const Shape* shape;
+    bool has_preferred_features;
+  };
+  std::vector<FirstChoice> first_choices(const QueueEntry& entry);
+  /// In place of `way`, one that ends no job, if the job would need fewer victims without its pauses.
+  std::optional<Preemption::Way> wait_out_pause(const QueueEntry& entry, const Bitmap& available,
+                                                const Preemption::Way& way);
+  /// Its start on a paused node, if that comes before `planned`. Nothing is reserved for it there.
+  std::optional<Forecast> forecast_after_pause(const QueueEntry& entry, Backfill& slots, TimeS planned);
   // pass_layers.cpp
   /// The job's shape on the nodes where its hierarchical resources are free. Null: it has to wait for them.
   const Shape* within_layers(const QueueEntry& entry);
@@ -162,7 +186,10 @@ class Pass {
   std::int64_t waited_s(const QueueEntry& entry) const { return now_ - queue_.jobs()[entry.job].eligible; }
   /// What it asks for, or once it has waited for few switches, the same over any number of them; on as many nodes as
   /// limits of accounting allow.
-  const Shape& shape_of(const QueueEntry& entry);
+  const Shape& requested_shape(const QueueEntry& entry);
+  const Shape& shape_of(const QueueEntry& entry) {
+    return without_paused_nodes(requested_shape(entry), entry.reservation, job_of(entry));
+  }
   Claim claim_of(const QueueEntry& entry, const Shape& shape) const {
     return {.own = entry.reservation, .shape = &shape, .request = job_of(entry).request.get(),
             .job = &shape == entry.shape && !entry.component ? entry.id : JobId{}};
@@ -250,7 +277,8 @@ class Pass {
     bool fits = false;
   };
   std::map<std::tuple<const Shape*, ReservationIndex, std::uint32_t>, LayeredShape> layered_;  // and by time limit
-  std::map<std::tuple<const Shape*, std::uint32_t, ReservationIndex>, const Shape*> avoiding_;  // and by user
+  std::map<std::tuple<const Shape*, ReservationIndex, std::vector<NodeIndex>>, const Shape*> avoiding_;
+  std::set<std::pair<std::uint32_t, NodeIndex>> trials_;  // by user: avoided nodes that this pass has given them
   std::deque<Shape> layered_shapes_;  // the placer remembers shapes by their addresses
   std::map<const model::ResourceHierarchy*, std::vector<Bitmap>> layer_nodes_;
   std::map<std::pair<const Shape*, std::uint32_t>, Outcome> failed_;  // with the key of what reservations leave

@@ -38,12 +38,13 @@ std::optional<Backfill::Slot> Pass::best_slot(const QueueEntry& entry, Backfill&
     return find_slot(entry, claim_of(entry, shape), slots, {search.duration_s, at_once, {}, search.is_out_of_turn});
   };
   std::optional<Backfill::Slot> slot;
-  if (const auto& preferred = layered_shape(entry).preferred)
-    slot = find(*preferred, true);  // only a start at once is worth a preference
-  if (slot)
-    slot->holding.preferred = true;
-  else
-    slot = find(shape_of(entry), search.now_only);
+  for (const FirstChoice& choice : first_choices(entry)) {
+    slot = find(*choice.shape, true);  // only a start at once is worth a preference
+    if (!slot) continue;
+    slot->holding.preferred = choice.has_preferred_features;
+    break;
+  }
+  if (!slot) slot = find(shape_of(entry), search.now_only);
   if (!slot || !slot->resources().boot_features) return slot;
   search.duration_s += inventory_.settings().features.boot_time_s;
   return find(shape_of(entry), search.now_only);
@@ -95,6 +96,8 @@ Pass::Spent Pass::plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance
     const std::size_t booked = slots.booked();
     if (take_slot(entry, slots, *slot, minutes == kNoVal32 ? duration : std::int64_t{minutes} * 60))
       ++spent.reservations;
+    auto sooner = starts() || answer.planned != 0 ? std::nullopt : forecast_after_pause(entry, slots, slot->start);
+    if (sooner) answer_planned(entry.job, std::move(*sooner));
     if (slots.booked() != booked && answer.planned == 0 && limits_.report_starts)
       unnamed_.emplace_back(planned_.size(), booked);
     if (way)

@@ -68,7 +68,8 @@ class Pass::BackfillCycle {
     const QueuedJob& job = queued(entry);
     const bool is_plain = job.is_plain && !entry.shape->anywhere && !entry.shape->unbooted &&
                           (pass_.reservations_.empty() || job.job->request->warn_time == 0);
-    return {entry.shape, job.time_limit, job.user, job.claim_kind, entry.reservation, is_plain ? 0 : entry.id.v};
+    const Shape* shape = &pass_.without_paused_nodes(*entry.shape, entry.reservation, *job.job);
+    return {shape, job.time_limit, job.user, job.claim_kind, entry.reservation, is_plain ? 0 : entry.id.v};
   }
 
   /// The fraction of its partition that the job needs.
@@ -264,7 +265,7 @@ class Pass::BackfillCycle {
     if (!slot || pass_.over_limit(entry, slot->resources()) != model::JobReason::none) return;
     Forecast forecast = pass_.forecast_of(entry, slot->start + backlog_s(entry), slot->resources());
     forecast.is_reserved = false;
-    pass_.answer_planned(entry.job, std::move(forecast));
+    pass_.answer_planned(entry.job, pass_.forecast_after_pause(entry, backfill, slot->start).value_or(forecast));
   }
 
   Pass& pass_;

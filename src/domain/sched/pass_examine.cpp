@@ -33,6 +33,7 @@ class Pass::Examination {
     out_.forecast = pass_.forecast(job_.id);
     out_.is_guessed = out_.forecast && waits_for_unlimited(*out_.forecast);
     if (pass_.answers_[place_].makes_way) {
+      if (waits_out_pause()) return std::move(out_);
       Obstacle& leaving = add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.");
       for (const Preempted& each : plan_.preempted)
         if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
@@ -81,6 +82,38 @@ class Pass::Examination {
     obstacle.job_count = all.size();
     for (std::size_t i = 0; i < std::min(all.size(), Obstacle::kJobsMax); ++i)
       obstacle.jobs.push_back(std::get<JobId>(all[i]));
+  }
+
+  void name_paused_nodes(const Avoidance& avoidance) {
+    Bitmap nodes(cluster_.size());
+    for (const NodeIndex node : avoidance.paused) nodes.set(node);
+    const bool is_retry = model::retry_paused_until(job_) > pass_.now_;
+    add(JobReason::resources,
+        fmt::format("The job avoids {} for now, because {} failed there.", cluster_.hostlist(nodes),
+                    is_retry ? "it" : "several jobs of its user"),
+        is_retry ? fmt::format("To end this, run 'scontrol update job={} ExcNodeList={}'.", job_.id.v,
+                               job_.request->exc_nodes.str())
+                 : fmt::format("A job that succeeds there ends this, such as 'srun --nodelist={} true'.",
+                               cluster_.hostlist(nodes)))
+        .until = avoidance.until;
+  }
+
+  /// For a job that has a place, but could not take it yet.
+  bool waits_out_pause() {
+    const Avoidance avoidance = pass_.avoidance_of(job_);
+    const auto nodes = cluster_.nodes_of(out_.forecast ? out_.forecast->nodes : "");
+    if (!nodes || std::ranges::none_of(avoidance.paused, [&](NodeIndex node) { return nodes->test(node); }) ||
+        std::ranges::count(plan_.preempted, job_.id, &Preempted::preemptor) != 0)
+      return false;
+    name_paused_nodes(avoidance);
+    return true;
+  }
+
+  bool fits_on_paused_nodes(const QueueEntry& entry) {
+    const Shape& shape = pass_.requested_shape(entry);
+    Holding holding;
+    return &shape != &pass_.shape_of(entry) && pass_.fits_beside(entry, shape, pass_.access_for(entry, shape),
+                                                                 pass_.usage_, pass_.inventory_.usable(), holding);
   }
 
   bool waits_for_unlimited(const Forecast& forecast) const {
@@ -234,6 +267,10 @@ class Pass::Examination {
     const Outcome outcome = pass_.place_beside(entry, shape, access, pass_.usage_, usable, holding);
     if (outcome == Outcome::placed) return true;
     if (outcome == Outcome::node_limit) return false;  // check_partition() has said it
+    if (fits_on_paused_nodes(entry)) {
+      name_paused_nodes(pass_.avoidance_of(job_));
+      return false;
+    }
     // The placer looks no further when a named node is away.
     if (outcome == Outcome::never || !fits_when_empty(shape, shape.nodes)) {
       add(JobReason::bad_constraints, "The nodes that the job may use cannot satisfy its request, even when idle.");
@@ -329,8 +366,19 @@ class Pass::Examination {
         return nodes.test(share.node) && std::ranges::any_of(share.gres, is_scarce);
       });
     };
-    name_running(add(JobReason::resources, "Other jobs are using the required resources.", detail + ".", About::nodes),
+    name_running(add(JobReason::resources, "Other jobs are using the required resources.",
+                     detail + "." + nodes_in_epilog(nodes), About::nodes),
                  is_on_nodes, holds_scarce);
+  }
+
+  /// A further sentence, if there are any.
+  std::string nodes_in_epilog(Bitmap nodes) const {
+    Bitmap(nodes).for_each([&](std::size_t i) {
+      const NodeInfo& node = cluster_.node(static_cast<NodeIndex>(i));
+      if (!node.has_epilog || view_.nodes.find(node.id)->completing_jobs.empty()) nodes.clear(i);
+    });
+    return nodes.none() ? ""
+                        : fmt::format(" No job starts on {} until an epilog has finished.", cluster_.hostlist(nodes));
   }
 
   /// Those of the nodes that have the generic resource of a job that requests one kind.

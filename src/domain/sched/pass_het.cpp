@@ -124,8 +124,13 @@ void Pass::start_together(const QueueEntry& first) {
       nodes.and_not(taken);
       Holding holding;
       placer_.bar(access.barred.get());
+      const std::uint32_t user = job_of(*entry).request->user_id;
+      const Usage& used = trial ? *trial : usage_;
+      const Shape* spared = without_nodes(bootable(*entry), entry->reservation, avoidance_of(job_of(*entry)).avoided);
+      const bool fits_elsewhere =
+          spared && spared != &bootable(*entry) && placer_.fits(*spared, user, used, spared->nodes & nodes, holding);
       const Outcome outcome =
-          placer_.place(bootable(*entry), job_of(*entry).request->user_id, trial ? *trial : usage_, nodes, holding);
+          fits_elsewhere ? Outcome::placed : placer_.place(bootable(*entry), user, used, nodes, holding);
       placer_.bar(nullptr);
       never = never && outcome == Outcome::never && taken.none();
       if (outcome == Outcome::busy && preemption_) {

@@ -111,7 +111,7 @@ Bitmap Pass::nodes_with_resources(const QueueEntry& entry) {
 }
 
 const Shape* Pass::within_layers(const QueueEntry& entry) {
-  if (entry.shape->hierarchical.empty()) return &without_failed_nodes(entry);
+  if (entry.shape->hierarchical.empty()) return entry.shape;
   const std::uint32_t minutes = reservations_.empty() ? 0 : job_of(entry).time_limit;
   LayeredShape& known = layered_[{entry.shape, entry.reservation, minutes}];
   if (std::exchange(known.starts, started_.size()) == started_.size()) return known.fits ? known.shape : nullptr;

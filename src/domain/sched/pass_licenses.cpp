@@ -31,7 +31,7 @@ bool Pass::reclaim_licenses(const QueueEntry& entry, std::uint32_t task) {
   if (!preemption_ || !view_.settings.preempt.reclaims_licenses || !preemption_->may_help(entry, job)) return false;
   if (careful_[entry.partition] && entry.reservation == kNoReservation) return false;
   if (!model::license_alternatives(job.request->licenses).empty()) return false;
-  const Shape& shape = shape_of(entry);
+  const Shape& shape = requested_shape(entry);  // no job is ended to spare it a paused node
   const ReservationAccess access = access_for(entry, shape);
   constexpr std::int64_t kForLicenses = -1;  // in the place of a planned time
   const WayKey key{&shape, access.key, job.request->user_id, job.qos, kForLicenses};

@@ -75,7 +75,7 @@ class Pass::OfferSearch {
 
   const Shape* shape_for(const model::Job& job) {
     auto shape = make_shape(*job.request, partition_, cluster_, pass_.view_.settings);
-    return shape ? &shapes_.emplace_back(std::move(*shape)) : nullptr;
+    return shape ? &pass_.without_paused_nodes(shapes_.emplace_back(std::move(*shape)), kNoReservation, job) : nullptr;
   }
 
   /// `shape` is that of the job, if it is known.

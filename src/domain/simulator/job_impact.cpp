@@ -2,6 +2,7 @@
 #include "simulator/job_impact.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
@@ -10,6 +11,7 @@
 #include "base/words.hpp"
 #include "simulator/live_queue.hpp"
 #include "state/accounting.hpp"
+#include "state/renumbering.hpp"
 #include "translate/scheduler_view.hpp"
 
 namespace flurm::simulator {
@@ -75,6 +77,21 @@ bool loses_resources(const model::NodeConfig& before, const model::NodeConfig& a
          (!share.gres.empty() && after.gres != before.gres);
 }
 
+/// The node will report other devices of a kind that the job has. The plan cannot wait for that registration.
+bool changes_device_types(const model::NodeConfig& before, const model::NodeConfig& after,
+                          const model::NodeShare& share) {
+  const auto counts = [](const model::NodeConfig& config, const std::string& name) {
+    std::map<std::string, std::uint64_t> by_type;
+    for (const model::GresCount& each : model::parse_node_gres(config.gres))
+      if (each.name == name) by_type[each.type] += each.count;
+    return by_type;
+  };
+  return std::ranges::any_of(share.gres, [&](const model::GresShare& held) {
+    const std::string name = model::is_shared_gres(held.name) ? "gpu" : held.name;
+    return held.device_count != 0 && counts(before, name) != counts(after, name);
+  });
+}
+
 std::string effect_on_running(const model::Job& job, const state::ClusterState& before,
                               const state::ClusterState& after) {
   const model::Job& next = *after.job(job.id);
@@ -94,6 +111,12 @@ std::string effect_on_running(const model::Job& job, const state::ClusterState& 
     const model::NodeConfig& node = after.node(share.node)->config;
     if (std::ranges::binary_search(old->nodes, share.node) && !std::ranges::binary_search(partition->nodes, share.node))
       return fmt::format("continues, but {} leaves partition {}", node.name, job.partition);
+    if (after.node(share.node)->has_renumbered_cores)
+      return fmt::format("continues, but the CPUs of {0} change, so {0} is drained until its jobs have ended",
+                         node.name);
+    if (state::has_outdated_devices(after, *after.node(share.node), share) ||
+        changes_device_types(before.node(share.node)->config, node, share))
+      return fmt::format("continues, but the GRES of {0} change, so {0} is drained until the job has ended", node.name);
     if (loses_resources(before.node(share.node)->config, node, share))
       return fmt::format("continues, but the CPUs, memory or GRES of {} change", node.name);
   }

@@ -135,8 +135,21 @@ class Replay {
     begin_times_.erase(begin_times_.begin(), begin_times_.upper_bound(state_.now));
     PersistentMap<model::Job>::diff(watched_, state_.pending, [&](std::uint64_t, const auto&, const auto& job) {
       if (job && job->request->begin_time > state_.now) begin_times_.insert(job->request->begin_time);
+      if (job) watch_pause(model::retry_paused_until(*job));
     });
     watched_ = state_.pending;
+    PersistentMap<model::UserFailures>::diff(watched_users_, state_.user_failures,
+                                             [&](std::uint64_t, const auto&, const auto& user) {
+                                               if (!user) return;
+                                               for (const model::UserFailures::Streak& streak : user->streaks)
+                                                 for (const TimeS submitted : {TimeS{}, kNever})
+                                                   if (streak.is_avoided) watch_pause(streak.paused_until(submitted));
+                                             });
+    watched_users_ = state_.user_failures;
+  }
+
+  void watch_pause(TimeS end) {
+    if (end > state_.now) begin_times_.insert({end, end + model::kTrialRunS});
   }
 
   /// Whether a pending job can become able to start between the other events: by PreemptExemptTime, limits on
@@ -189,6 +202,7 @@ class Replay {
   TimeS last_tick_, next_backfill_;
   bool is_backfill_owed_ = false, had_dependent_jobs_ = false;
   PersistentMap<model::Job> watched_;
+  PersistentMap<model::UserFailures> watched_users_;
   std::set<TimeS> begin_times_;
 };
 

@@ -251,6 +251,7 @@ void fields(codec::Archive& ar, RegisterNode& c) {
   ar("features_offered", c.features_offered, codec::since(kChangesFeatures));
   ar("cpu_spec_list", c.cpu_spec_list, codec::since(15));
   ar("mem_spec_limit", c.mem_spec_limit, codec::since(15));
+  ar("may_have_epilog", c.may_have_epilog, codec::since(model::kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, NodesSeen::Load& l) {

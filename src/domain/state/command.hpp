@@ -193,6 +193,7 @@ struct RegisterNode {
   std::string features_offered;  // that its helpers can set; with these, `features_active` counts
   std::string cpu_spec_list;     // with SlurmdSpecOverride; empty: as configured
   std::uint64_t mem_spec_limit = 0;  // likewise
+  bool may_have_epilog = false;      // model::Node::may_have_epilog
 };
 
 /// What the pings of a round brought, or what nodes said of their energy.

@@ -25,6 +25,7 @@
 #include "state/power.hpp"
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
+#include "state/renumbering.hpp"
 #include "state/reports.hpp"
 #include "state/retries.hpp"
 #include "state/steps.hpp"
@@ -215,6 +216,7 @@ void edit_node(ClusterState& state, model::NodeId id, const std::function<void(N
   const auto before = state.nodes.get(id);
   if (copy->health && before->has(model::node_flag::drain) && !copy->has(model::node_flag::drain))
     note_undrain(state, *copy);
+  follow_renumbering(state, *before, *copy);
   note_node_change(state, *before, *copy);
   state.nodes.set(id, copy);
   state.nodes_changed = state.now;

@@ -69,6 +69,38 @@ TEST(NodeHealth, successes_clear_a_suspect) {
   EXPECT_TRUE(w.health().evidence.empty());
 }
 
+TEST(NodeHealth, a_pause_grows_once_for_each_round_of_failures) {
+  HealthWorld w;
+  const auto pause_s = [&] { return w.state.user_failures.find(1)->streaks.at(0).paused_until({}) - w.now; };
+  w.runs(20, 1, 0, true);
+  EXPECT_EQ(pause_s(), 45);
+  for (const std::int64_t expected : {90, 180, 360, 720, 1440, 2880, 2880}) {
+    w.now = w.now + pause_s();
+    w.runs(3, 1, 0, true);
+    EXPECT_EQ(pause_s(), expected);
+  }
+}
+
+TEST(NodeHealth, a_user_avoids_up_to_half_of_the_nodes) {
+  HealthWorld w;
+  for (model::NodeId node = 0; node < 4; ++node) w.runs(10, 1, node, true);
+  EXPECT_EQ(std::ranges::count(w.state.user_failures.find(1)->streaks, true, &model::UserFailures::Streak::is_avoided),
+            4);
+  w.runs(10, 1, 4, true);
+  EXPECT_TRUE(w.state.user_failures.find(1)->streaks.empty());
+}
+
+TEST(NodeHealth, a_success_on_a_named_node_ends_the_avoidance) {
+  HealthWorld w;
+  w.runs(4, 1000, 0, true);
+  SubmitJob named = w.job();
+  named.request.req_nodes = "n1";
+  const JobId id = w.run(std::move(named)).job;
+  w.start(id);
+  w.finish(id);
+  EXPECT_TRUE(w.state.user_failures.find(1000)->streaks.empty());
+}
+
 TEST(NodeHealth, an_outage_counts_once) {
   HealthWorld w;
   for (const std::uint32_t user : {0U, 1U, 2U, 3U}) w.running(user, 0, 1U << user);

@@ -27,6 +27,9 @@ inline TimeS stall_deadline(const model::Job& job) {
 /// may be retried. `state` still has the running job.
 void note_end_of_run(const ClusterState& state, model::Job& job, Effect::End end);
 
+/// For state format 22, in which the nodes that a retry avoids are no longer in its ExcNodeList.
+void lift_exclusions_of_retries(ClusterState& state);
+
 /// A user has sent the job a signal. If it is one that asks for an end, an error of this run gets no retry.
 void note_signal(ClusterState& state, JobId id, std::uint16_t signal, std::uint32_t uid);
 

@@ -62,13 +62,30 @@ TEST(Retries, dependencies_wait_for_the_last_attempt) {
   EXPECT_FALSE(w.at(id).state.ended());
   EXPECT_EQ(w.check({.avoided_nodes = "n2"}), Errc::success);
   EXPECT_EQ(w.shown(id), "PENDING");
-  EXPECT_EQ(w.at(id).request->exc_nodes, "n2");
+  EXPECT_EQ(w.at(id).recovery->avoided_nodes, "n2");
+  EXPECT_EQ(w.at(id).request->exc_nodes, "");
   EXPECT_FALSE(w.at(after).dependencies.empty());
   w.launch(id);
   w.finish(id, 2 << 8);
   EXPECT_EQ(w.shown(id), "FAILED");
   EXPECT_TRUE(w.at(after).dependencies.empty());
   EXPECT_EQ(w.state.attempts.of_job(id).back()->decision, "Not retried: --retry=1 is used up.");
+}
+
+TEST(Retries, an_upgrade_turns_the_exclusion_into_a_preference) {
+  RetryWorld w;
+  w.state.format = model::kJudgesNodes;
+  const JobId id = w.running(1);
+  w.finish(id, 1 << 8);
+  w.check({.avoided_nodes = "n2"});
+  EXPECT_EQ(w.at(id).request->exc_nodes, "n2");
+  w.use_newest_format();
+  EXPECT_EQ(w.at(id).request->exc_nodes, "");
+  EXPECT_EQ(w.at(id).recovery->avoided_nodes, "n2");
+  UpdateJobs update{.targets = {{.job = id}}, .uid = 1000};
+  update.exc_nodes = "";
+  w.run(update);
+  EXPECT_EQ(w.at(id).recovery->avoided_nodes, "");
 }
 
 TEST(Retries, a_rejected_request_ends_the_job_as_it_failed) {

@@ -189,6 +189,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.switch_wait_max_s = c.sched_params.max_switch_wait;
   s.reboot_timeout_s = c.resume_timeout;
   s.controller_epilog = !c.epilog_slurmctld.empty();
+  s.node_epilog = !c.epilog.empty();
   s.max_batch_requeue = static_cast<std::uint16_t>(c.max_batch_requeue);
   s.backfill = c.schedtype == "sched/backfill";
   s.requeue_exit = exit_codes("RequeueExit", c.requeue_exit);

@@ -15,6 +15,7 @@
 #include "io/worker.hpp"
 #include "noded/connection_owner.hpp"
 #include "noded/context/scripts.hpp"
+#include "noded/monitor/job_sleep.hpp"
 #include "noded/reporting/client_reporter.hpp"
 #include "noded/supervisors/adopted_step.hpp"
 #include "noded/supervisors/step_accounting.hpp"
@@ -163,8 +164,9 @@ std::vector<rpc::RequestFacts> NodeService::requests() {
 
 io::Task<Reply> NodeService::handle(Request request) {
   const std::uint16_t version = request.version();
+  gpus_.release_held_devices();  // this may be the launch of the next job
   if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput || request.type() == wire::kJobProgress ||
-      request.type() == wire::kGpuIdleTimes) {
+      request.type() == wire::kGpuIdleTimes || request.type() == wire::kJobSleep) {
     auto monitoring = monitor_job(std::move(request));
     co_return co_await monitoring;
   }
@@ -612,6 +614,13 @@ io::Task<Reply> NodeService::monitor_job(Request request) {
   if (!node_.may_command(request.identity.uid)) co_return Reply::rc(Errc::user_id_missing, version);
   if (request.type() == wire::kGpuIdleTimes)
     co_return with_credential(Reply::of(request.type(), usage_.idle_gpus(), version));
+  if (request.type() == wire::kJobSleep) {
+    const auto asked = codec::unpack<wire::JobUsageRequest>(request.body(), version);
+    if (!asked) co_return Reply::rc(Errc::einval, version);
+    auto looking = is_in_uninterruptible_sleep(node_, asked->job_id);
+    const bool sleeps = co_await looking;
+    co_return with_credential(Reply::rc(sleeps ? Errc::eagain : Errc::success, version));
+  }
   if (request.type() == wire::kJobUsage) {
     const auto asked = codec::unpack<wire::JobUsageRequest>(request.body(), version);
     co_return asked ? with_credential(Reply::of(request.type(), usage_.report(*asked), version)) : Reply::rc(Errc::einval, version);

@@ -163,7 +163,8 @@ class Avoidance(unittest.TestCase):
             node = c.wait_state(job, "RUNNING")["NodeList"]
             c.run("scontrol", "hold", job)
             c.open_gate("fail")
-            self.assertEqual(c.wait_state(job, "PENDING")["ExcNodeList"], node)
+            c.wait_state(job, "PENDING")
+            wait_for(lambda: explained(c, job)["retry"]["avoided_nodes"] == node, 30, "the retry")
             c.run("sed", "-i", f"/^NodeName={node} /d", c.conf)
             c.reconfigure()
             c.run("scontrol", "release", job)

@@ -79,6 +79,22 @@ class Stalls(unittest.TestCase):
                                                              env={"FLURM_STALL_TIMEOUT": "5"}))
 
 
+class UninterruptibleSleep(unittest.TestCase):
+    def test_a_task_on_any_node_restarts_the_timeout(self):
+        """The parent of posix_spawn() sleeps so until its child has opened the FIFO."""
+        with Configured("KillWait=2", nodes=2, release="24.11", files={"wait.py": (
+                'import os\nos.posix_spawn("/bin/true", ["true"], {}, '
+                'file_actions=[(os.POSIX_SPAWN_OPEN, 0, "fifo", os.O_RDONLY, 0)])\n')}) as c:
+            os.mkfifo(c.work + "/fifo")
+            job = c.submit("-N2", "--mem=10", script=(
+                f"#FLURM --stall-timeout=0:03\nsrun -N1 -n1 -wn2 python3 {c.dir}/etc/wait.py; sleep 300"))
+            c.wait_log("slurmctld", "a process on node n2 is in uninterruptible sleep")
+            c.wait_end(c.submit("--mem=10", script="#FLURM --stall-timeout=0:04\nsleep 300"), 60)
+            self.assertEqual(c.state(job), "RUNNING")
+            open(c.work + "/fifo", "w").close()
+            self.assertEqual(c.wait_end(job, 60)["JobState"], "FAILED")
+
+
 class Purged(unittest.TestCase):
     def test_the_cause_outlives_the_job(self):
         with WithAccounting("MinJobAge=2") as c:

@@ -38,11 +38,11 @@ class Acting(unittest.TestCase):
         self.assertIn("The last 4 runs of this user on n1 failed.", explained(c, held)["failed_nodes"][0]["text"])
         self.assertNotIn("failed_nodes", explained(c, held, user="daemon"))
 
-        with self.subTest("unless a job needs it"):
-            for options in (["-wn1"], ["-N4"], ["-xn[2-4]"]):
-                self.assertIn("n1", c.run("srun", *options, "sh", "-c", "echo $SLURMD_NODENAME; exit 0", user="bin"))
         with self.subTest("other users are not affected"):
             self.assertEqual(nodes_of(run_jobs(c, 1, "true", user="daemon")), ["n1"])
+        with self.subTest("unless a job needs it"):
+            for options in (["-xn[2-4]"], ["-N4"], ["-wn1"]):
+                self.assertIn("n1", c.run("srun", *options, "sh", "-c", "echo $SLURMD_NODENAME; exit 0", user="bin"))
 
     def test_three_users_quarantine_it_and_a_resume_clears_it(self):
         c = self.c
@@ -70,20 +70,40 @@ class Acting(unittest.TestCase):
         for user in USERS:
             run_jobs(c, 5, "false", "-wn1", user=user)
         self.assertEqual(health(c, "n1")["evidence"], "")
-        self.assertEqual(nodes_of(run_jobs(c, 14, "false", user="bin"))[-1], "n1")
+        self.assertEqual(nodes_of(run_jobs(c, 21, "false", user="bin"))[-1], "n1")
         self.assertEqual(report(c, "nodes")["nodes"], [])
 
 
+class Default(unittest.TestCase):
+    def test_a_bad_node_takes_few_tasks_of_an_array(self):
+        with Configured(nodes=3, release="24.11") as c:
+            c.submit("-a1-20", "-c4", "-o/dev/null", script=f"{FAILS_ON_N1} && sleep 0.3 && echo x >>done")
+            wait_for(lambda: not c.squeue("%i"), 40, "the end of the array")
+            self.assertEqual(len(c.words("done")), 16)
+
+    def test_a_user_who_mistyped_a_command_is_told_of_the_pause_and_can_end_it(self):
+        with Configured(nodes=2, release="24.11") as c:
+            c.running("-wn2", "--exclusive", "-t2-0")
+            run_jobs(c, 4, "pyhton train.py", user="bin")
+            job = c.submit("-o/dev/null", user="bin")
+            self.assertIn("The job avoids n1 for now", explained(c, job)["obstacles"][0]["text"])
+            offers = c.run("flurm", "where", user="bin")
+            self.assertIn("Your jobs avoid n1 for now", offers)
+            self.assertNotIn("sbatch --", offers)
+            c.run("srun", "-wn1", "true", user="bin")
+            c.wait_state(job, "COMPLETED")
+
+
 class Reporting(unittest.TestCase):
-    def test_the_default_only_reports(self):
+    def test_the_default_avoids_but_only_reports_a_suspect(self):
         with Configured(nodes=4) as c:
             for user in USERS:
-                self.assertEqual(nodes_of(run_jobs(c, 5, user=user)), ["n1"] * 5)
-                run_jobs(c, 1, FAILS_ON_N1, "-xn1", user=user)
+                self.assertEqual(nodes_of(run_jobs(c, 5, user=user)), ["n1"] * 4 + ["n2"])
+            run_jobs(c, 1, FAILS_ON_N1, "-xn[2-4]", user="bin")
             wait_for(lambda: events(c, "n1") == ["suspect"], 30, "the report")
             self.assertEqual(c.node("n1")["State"], "IDLE")
             self.assertIn("Not quarantined: the policy is in mode report.", c.run("flurm", "explain", "--node", "n1"))
-            self.assertIn("submit with --exclude=n1", c.run("flurm", "explain", c.submit("-H", user="bin")))
+            self.assertIn("prefer other nodes", c.run("flurm", "explain", c.submit("-H", user="bin")))
             self.assertEqual([each["node"] for each in report(c, "goodput")["worst_nodes"]], ["n1"])
 
     def test_goodput_outlives_jobs_and_obeys_private_data(self):

@@ -20,6 +20,7 @@
 #include "translate/info.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
+#include "wire/job_monitor.hpp"
 #include "wire/msg/gres.hpp"
 #include "wire/msg/job_complete.hpp"
 #include "wire/msg/job_control.hpp"
@@ -305,6 +306,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   command.name = status->node_name;
   command.protocol_version = call.version;
   command.version = status->version;
+  command.may_have_epilog = !status->version.starts_with("flurm-") || status->flags & wire::kRegistersSpankEpilog;
   command.arch = status->arch;
   command.os = status->os;
   command.features_active = status->features_active;

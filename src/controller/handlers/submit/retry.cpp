@@ -62,9 +62,10 @@ Result<void> could_run(Controller& c, const state::ClusterState& state, const mo
 /// service.
 std::string nodes_to_avoid(Controller& c, const state::ClusterState& state, const model::Job& job,
                            model::JobRequest request, const std::string& suspect) {
-  const HostSet earlier = recovery::avoided_nodes(job), last = HostSet::of(suspect);
+  const HostSet earlier = recovery::avoided_nodes(job, state.format), last = HostSet::of(suspect);
   if (earlier.empty() && last.empty()) return "";
-  std::vector<std::string> unusable = (HostSet::of(request.exc_nodes.str()) - earlier).names();
+  const HostSet own = HostSet::of(request.exc_nodes.str());
+  std::vector<std::string> unusable = (state.format >= model::kSafeDefaults ? own : own - earlier).names();
   state.nodes.for_each([&](std::uint64_t, const auto& node) {
     namespace flag = model::node_flag;
     if (!node->removed && (node->base == model::NodeBase::down || node->has(flag::drain | flag::fail)))

@@ -50,7 +50,7 @@ FreeResources free_resources(const Cluster& cluster, const Usage& usage, const B
     const auto index = static_cast<NodeIndex>(i);
     const NodeInfo& node = cluster.node(index);
     const NodeUse& use = usage.at(index);
-    for (std::size_t word = 0; word < cluster.words(); ++word)
+    for (std::size_t word = 0; word < cluster.words() && use.exclusive_jobs == 0; ++word)
       free.cpus += static_cast<std::uint64_t>(std::popcount(cluster.cores(index)[word] & ~usage.busy(index)[word])) *
                    node.cpus_per_core;
     const std::uint64_t memory_mib =

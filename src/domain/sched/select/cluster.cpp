@@ -26,7 +26,7 @@ bool lacks_configured_type(const model::Node& node) {
   });
 }
 
-NodeInfo make_info(const model::Node& node, std::string_view gres_types) {
+NodeInfo make_info(const model::Node& node, const model::Settings& settings) {
   const model::NodeConfig& config = node.config;
   NodeInfo info;
   info.id = node.id;
@@ -43,7 +43,8 @@ NodeInfo make_info(const model::Node& node, std::string_view gres_types) {
   info.has_outdated_gres = lacks_configured_type(node);
   info.usable = node.usable() && !info.has_outdated_gres;
   const auto reported = std::span(node.gres_reported).first(info.has_outdated_gres ? 0 : node.gres_reported.size());
-  if (!config.gres.empty()) info.gres = model::gres_pools(gres_types, config.gres, reported, node.core_count());
+  if (!config.gres.empty()) info.gres = model::gres_pools(settings.gres_types, config.gres, reported, node.core_count());
+  info.has_epilog = settings.node_epilog || node.may_have_epilog;
   return info;
 }
 
@@ -123,7 +124,7 @@ void Cluster::add_nodes(const View& view) {
   std::size_t cores_max = 1;
   for (const model::Node* node : sorted) {
     if (const std::size_t soon = nodes_.size() + kFetchAhead; soon < sorted.size()) prefetch(*sorted[soon]);
-    nodes_.push_back(make_info(*node, view.settings.gres_types));
+    nodes_.push_back(make_info(*node, view.settings));
     cores_max = std::max<std::size_t>(cores_max, nodes_.back().core_count());
     if (by_id_.size() <= node->id) by_id_.resize(node->id + 1, kNoNode);
     const auto index = static_cast<NodeIndex>(nodes_.size() - 1);
@@ -382,6 +383,9 @@ Holding holding_of(const model::Job& job, const Cluster& cluster) {
     const NodeIndex index = cluster.index_of(share.node);
     if (index == kNoNode) continue;
     held.shares.push_back({index, share.cpus, share.memory_mib, CoreSet(share.cores), share.gres});
+    // An epilog may clear all that the user has on the node, or find the node sick.
+    // Source: slurm 26.05 src/slurmctld/node_scheduler.c _pick_best_nodes().
+    if (cleaning_up && cluster.node(index).has_epilog) held.whole_node = true;
     if (!held.suspended) continue;
     held.shares.back().cpus = 0;
     held.shares.back().cores = {};

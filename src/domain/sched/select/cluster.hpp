@@ -36,6 +36,7 @@ struct NodeInfo {
   bool usable = false;
   bool has_outdated_gres = false;  // jobs can wait for the configured types, but start only after a new registration
   bool may_boot = true;  // for other features
+  bool has_epilog = false;  // nothing starts here while a job is completing
   std::vector<model::GresPool> gres;
   std::uint16_t cores_per_gpu = 0;  // RestrictedCoresPerGPU
   std::vector<Bitmap> gpu_cores;    // those cores, for each group of the gpu pool

@@ -32,6 +32,7 @@ TimeS expected_end(TimeS soft, TimeS hard, TimeS now) {
 /// All of a node that Cluster is made of, but for its weight. One that sleeps loses the features it was booted with.
 bool same_hardware(const model::Node& a, const model::Node& b) {
   return a.removed == b.removed && a.features_active == b.features_active && a.config == b.config &&
+         a.may_have_epilog == b.may_have_epilog &&
          a.gres_reported == b.gres_reported && (a.features_active.empty() || a.asleep() == b.asleep());
 }
 

@@ -5,11 +5,13 @@
 #include "state/edit.hpp"
 #include "state/format.hpp"
 #include "state/removed_nodes.hpp"
+#include "state/retries.hpp"
 
 namespace flurm::state {
 
 Reply apply_to(ClusterState& state, const UseFormat& command) {
   const bool had_sluids = state.format >= kHasSluids;
+  if (state.format < model::kSafeDefaults && command.format >= model::kSafeDefaults) lift_exclusions_of_retries(state);
   state.format = std::max(state.format, command.format);
   if (state.node_ids && state.nodes.size() != state.node_ids->size()) plan_node_purge(state);
   if (had_sluids || state.format < kHasSluids) return {};

@@ -244,6 +244,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
       node.reported_mem_spec = report.mem_spec_limit;
       model::override_spec(node);
     }
+    if (state.format >= model::kSafeDefaults) node.may_have_epilog = report.may_have_epilog;
     take_reported_features(state, node, report);
     node.boot_time = report.boot_time;
     node.daemon_start_time = report.daemon_start_time;

@@ -222,11 +222,27 @@ void act_on_node(ClusterState& state, const model::NodeAction& action, const Act
   }
 }
 
+/// A job that names its nodes is no evidence for a quarantine, but its success shows that they work for its user.
+void end_avoidance(ClusterState& state, const Job& job) {
+  const model::UserFailures* known = state.user_failures.find(job.request->user_id);
+  if (!known || known->streaks.empty()) return;
+  auto user = std::make_shared<model::UserFailures>(*known);
+  const auto is_of_job = [&](const model::UserFailures::Streak& each) {
+    const Node* node = state.node(each.node);
+    return node && job.allocation->share_on(node->id);
+  };
+  if (std::erase_if(user->streaks, is_of_job) != 0) state.user_failures.set(job.request->user_id, std::move(user));
+}
+
 /// Returns the node that has probably caused the failure.
 std::string weigh_run(ClusterState& state, const Job& job, Outcome outcome) {
   const bool names_node = outcome == Outcome::node || outcome == Outcome::launch;
   std::string named = names_node ? recovery::suspect_node(job, outcome) : "";
-  if (!recovery::is_evidence(job, outcome)) return named;
+  const bool keeps_pauses = state.format >= model::kSafeDefaults;
+  if (!recovery::is_evidence(job, outcome)) {
+    if (keeps_pauses && outcome == Outcome::success) end_avoidance(state, job);
+    return named;
+  }
   std::vector<recovery::NodeOfRun> nodes;
   nodes.reserve(job.allocation->shares.size());
   for (const model::NodeShare& share : job.allocation->shares)
@@ -236,8 +252,13 @@ std::string weigh_run(ClusterState& state, const Job& job, Outcome outcome) {
   const std::uint32_t uid = job.request->user_id;
   const model::UserFailures* known = state.user_failures.find(uid);
   model::UserFailures user = known ? *known : model::UserFailures{.user_id = uid};
-  const recovery::Weighing result = recovery::weigh_run(
-      {state.now, outcome != Outcome::success, outcome == Outcome::node, state.nodes.size()}, nodes, user);
+  const recovery::WeighedRun run{.now = state.now,
+                                 .has_failed = outcome != Outcome::success,
+                                 .is_outage = outcome == Outcome::node,
+                                 .cluster_nodes = state.nodes.size(),
+                                 .keeps_pauses = keeps_pauses,
+                                 .submitted = job.submit_time};
+  const recovery::Weighing result = recovery::weigh_run(run, nodes, user);
   if (!known || user != *known)
     state.user_failures.set(uid, std::make_shared<const model::UserFailures>(std::move(user)));
   for (const recovery::NodeOfRun& each : nodes)

@@ -103,8 +103,12 @@ void end_after_all(ClusterState& state, JobId id) {
 }
 
 /// The nodes that the user has excluded stay so.
-void avoid_nodes(Job& job, model::JobRequest& request, const std::string& nodes) {
-  const HostSet own = HostSet::of(request.exc_nodes.str()) - recovery::avoided_nodes(job);
+void avoid_nodes(const ClusterState& state, Job& job, model::JobRequest& request, const std::string& nodes) {
+  if (state.format >= model::kSafeDefaults) {
+    job.recovery->avoided_nodes = nodes;
+    return;
+  }
+  const HostSet own = HostSet::of(request.exc_nodes.str()) - recovery::avoided_nodes(job, state.format);
   request.exc_nodes = (own | HostSet::of(nodes)).str();
   job.recovery->avoided_nodes = (HostSet::of(nodes) - own).str();
 }
@@ -122,7 +126,7 @@ Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
     job.recovery->is_undecided = false;
     job.recovery->retries = number;
     auto request = std::make_shared<model::JobRequest>(*job.request);
-    avoid_nodes(job, *request, command.avoided_nodes);
+    avoid_nodes(state, job, *request, command.avoided_nodes);
     if (request->open_mode == 0) request->open_mode = kAppend;  // the output may say why the last attempt failed
     job.request = std::move(request);
   });
@@ -148,6 +152,20 @@ void note_end_of_run(const ClusterState& state, Job& job, Effect::End end) {
   own.reason = job.reason;
   job.state = {JobBase::pending, model::job_flag::completing | model::job_flag::requeue};
   job.reason = job.priority == 0 ? running.reason : model::JobReason::none;
+}
+
+void lift_exclusions_of_retries(ClusterState& state) {
+  PersistentMap(state.jobs).for_each([&](std::uint64_t, const auto& before) {
+    if (!before->recovery || before->recovery->avoided_nodes.empty()) return true;
+    const HostSet avoided = recovery::avoided_nodes(*before, model::kJudgesNodes);
+    edit_job(state, before->id, [&](Job& job) {
+      auto request = std::make_shared<model::JobRequest>(*job.request);
+      request->exc_nodes = (HostSet::of(request->exc_nodes.str()) - avoided).str();
+      job.request = std::move(request);
+      job.recovery->avoided_nodes = avoided.str();
+    });
+    return true;
+  });
 }
 
 void note_signal(ClusterState& state, JobId id, std::uint16_t signal, std::uint32_t uid) {

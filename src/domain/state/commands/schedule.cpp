@@ -110,6 +110,7 @@ bool fits(const ClusterState& state, const Job& job, const Schedule::Start& star
     previous = share.node;
     const Node* node = state.node(share.node);
     if (!node || !node->usable()) return false;
+    if (!node->completing_jobs.empty() && (state.settings.node_epilog || node->may_have_epilog)) return false;
     if (!std::binary_search(partition->nodes.begin(), partition->nodes.end(), share.node)) return false;
     const bool boots = needs_boot(*node, start.boot_features);
     const bool conflicts =

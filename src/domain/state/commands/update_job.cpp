@@ -370,6 +370,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (c.nice && !c.by_operator && *c.nice < kNiceOffset) return Errc::access_denied;
   auto request = std::make_shared<JobRequest>(*job.request);
   change_request(*request, c);
+  if (state.format >= model::kSafeDefaults && asked.exc_nodes && job.recovery) job.recovery->avoided_nodes.clear();
   if (state.format < kUpdatesNodeChoice) request->any_of_nodes = job.request->any_of_nodes;
   if (state.format >= kHasCurrentLimits && c.time_limit) request->time_limit = *c.time_limit;
   // As in Slurm, a job whose minimum an operator has lowered gets no more nodes than it needs.

@@ -36,6 +36,7 @@ struct NodeJob {
   bool terminating = false;              ///< its end was ordered
   bool restarts = false;                 ///< because it was requeued or lost a node
   bool aborted = false;                  ///< and nobody wants to hear of it
+  bool is_unawaited = false;             ///< the controller may give its resources to other jobs already
   bool epilog_done = false;              ///< it was over and cleaned up, but the controller ordered it again
   bool end_is_untold = false;            ///< of its batch step, which was found in the spool without a supervisor
   int reports = 0;                       ///< that the controller has not acknowledged

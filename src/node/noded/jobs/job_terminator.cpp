@@ -118,6 +118,7 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
   const std::uint16_t why = reason(type, order.job_state);
   job->restarts = why == exec::kSignalRequeued || why == exec::kSignalNodeFail;
   job->aborted = aborting;
+  job->is_unawaited = aborting || why == exec::kSignalNodeFail;
   if (aborting) node_.retry_now.notify();
   job->changed.notify();
   io::spawn(carry_out(*this, std::move(job), type, std::move(order)));

@@ -67,6 +67,14 @@ bool wants_login_environment(const std::vector<std::string>& environment) {
   return std::ranges::find(environment, "SLURM_GET_USER_ENV=1") != environment.end();
 }
 
+/// A controller does not wait for the jobs of a node that was DOWN. Null if there is none, or no epilog to run.
+NodeJobPtr job_with_unawaited_epilog(const NodeContext& node) {
+  if (node.setup.config.epilog.empty() && !node.spank.epilog) return nullptr;
+  for (const auto& [job_id, job] : node.jobs.all())
+    if (job->is_unawaited) return job;
+  return nullptr;
+}
+
 void log_signal(pid_t step_daemon, int wait_status) {
   if (WIFSIGNALED(wait_status))
     log(Level::warn, "noded.step_daemon_killed", {{"pid", step_daemon}, {"signal", WTERMSIG(wait_status)}});
@@ -524,6 +532,17 @@ exec::Environment Launcher::prolog_with_devices(const NodeJob& job) const {
 }
 
 io::Task<void> Launcher::run_prolog(NodeJobPtr job) {
+  while (const NodeJobPtr other = job->terminating ? nullptr : job_with_unawaited_epilog(node_)) {
+    if (std::exchange(job->prolog, NodeJob::Prolog::running) != NodeJob::Prolog::running)
+      log(Level::info, "noded.waits_for_epilog", {{"job_id", job->id()}, {"of_job", other->id()}});
+    auto waiting = other->changed.changed(io::Deadline::in_ms(1000));
+    (void)co_await waiting;
+  }
+  if (job->terminating && job->prolog == NodeJob::Prolog::running) {
+    job->prolog = NodeJob::Prolog::done;
+    job->changed.notify();
+    co_return;
+  }
   if (node_.setup.config.prolog.empty() && !node_.spank.prolog) {
     job->prolog = NodeJob::Prolog::done;
   } else {

@@ -27,8 +27,7 @@ constexpr const char* kRenumbering = "MIG instances are being renumbered";
 bool keeps_indexes(const NodeResources& before, const NodeResources& after) {
   const GresKind *old_gpus = before.gpus(), *new_gpus = after.gpus();
   if (old_gpus == nullptr || new_gpus == nullptr) return old_gpus == nullptr;
-  const auto is_same = [](const GresDevice& a, const GresDevice& b) { return a.index == b.index && a.path == b.path; };
-  return std::ranges::mismatch(old_gpus->devices, new_gpus->devices, is_same).in1 == old_gpus->devices.end();
+  return keeps_device_indexes(*old_gpus, new_gpus);
 }
 
 bool has_gpus(const ResolvedGres& resolved) {
@@ -94,12 +93,20 @@ io::Task<void> GpuList::start() {
     if (status->protocol == wire::v22_05 && !in_use_) numbering_ = MigNumbering::earlier_slurmd;
     break;
   }
+  const auto has_adopted_step = [](const auto& job) {
+    return std::ranges::any_of(job.second->steps,
+                               [](const auto& step) { return AdoptedStep::of(step.second) != nullptr; });
+  };
+  // Otherwise another daemon has made its own list since.
+  if (std::ranges::none_of(node_.jobs.all(), has_adopted_step) && in_use_.has_value() == saved.gpus.has_value())
+    held_.load(spool);
   has_started_ = true;
   reconfigured();
 }
 
 void GpuList::reconfigured() {
   if (!has_started_) return;
+  std::ignore = held_.take_postponed();  // of the earlier configuration
   found_ = node_.setup.gres_source ? node_.setup.gres_source->detected : DetectedGpus();
   update();
   wake_.notify();
@@ -120,7 +127,22 @@ bool GpuList::jobs_may_hold_gpus() const {
   return false;
 }
 
+bool GpuList::jobs_may_hold(const GresKind& kind) const {
+  if (kind.name == "gpu" || (kind.flags & gres_flag::shared) != 0) return jobs_may_hold_gpus();
+  return std::ranges::any_of(node_.jobs.all(), [](const auto& job) {
+    const auto& credential = job.second->facts.credential;
+    return !credential || !credential->job_gres_list.empty();
+  });
+}
+
+void GpuList::release_held_devices() {
+  if (!held_.is_released([this](const GresKind& kind) { return jobs_may_hold(kind); })) return;
+  update();
+  registration_.register_node();
+}
+
 void GpuList::update() {
+  if (auto postponed = held_.take_postponed()) node_.setup.gres = std::move(*postponed);
   needs_detection_ = false;
   std::string cause;
   if (node_.setup.gres_source) {
@@ -129,15 +151,21 @@ void GpuList::update() {
     in_use_.reset();
     drain_at_.reset();
   }
+  settle_numbering();
+  has_postponed_devices_ = held_.keep(node_.setup.gres, [this](const GresKind& kind) { return jobs_may_hold(kind); });
+  node_.devices.update();
+  if (cause.empty() && has_postponed_devices_) cause = "the configured GRES have changed under running jobs";
   if (cause.empty() && is_renumbering_) cause = kRenumbering;
   readiness_.set_gpu_fault(cause.empty() ? "" : passing_fault(cause));
   const std::string error = needs_detection_ ? found_.error : "";
   if (std::exchange(logged_error_, error) != error && !error.empty())
     log(Level::warn, "gres.detection_failed", {{"error", error}, {"keeps_gpus", in_use_ && in_use_->gpus}});
-  settle_numbering();
   save();
-  const bool has_work = needs_detection_ || !is_saved_ || numbering_ == MigNumbering::earlier_flurm;
-  if (has_work && !std::exchange(is_trying_, true)) io::spawn(keep_trying());
+  if (has_work() && !std::exchange(is_trying_, true)) io::spawn(keep_trying());
+}
+
+bool GpuList::has_work() const {
+  return needs_detection_ || has_postponed_devices_ || !is_saved_ || numbering_ == MigNumbering::earlier_flurm;
 }
 
 /// Drops an earlier numbering that makes no difference, and logs one that does.
@@ -222,13 +250,13 @@ void GpuList::save() {
   const std::string& spool = node_.setup.settings.spool_directory;
   Result<void> saved = store_numbering(spool, numbering_);
   if (saved && node_.setup.gres.gpus() != nullptr) saved = save_gpus(spool, {registration_.started_at(), in_use_});
+  if (saved) saved = held_.save(spool);
   if (std::exchange(is_saved_, saved.has_value()) && !saved)
     log(Level::error, "gres.list_not_saved", {{"error", saved.error().text}});
 }
 
 io::Task<void> GpuList::keep_trying() {
-  for (std::uint64_t pause_ms = kFirstDetectionPauseMs;
-       needs_detection_ || !is_saved_ || numbering_ == MigNumbering::earlier_flurm;
+  for (std::uint64_t pause_ms = kFirstDetectionPauseMs; has_work();
        pause_ms = std::min(2 * pause_ms, kDetectionPauseMaxMs)) {
     auto waiting = wake_.changed(io::Deadline::in_ms(pause_ms));
     if (const bool is_reconfigured = co_await waiting; is_reconfigured) {
@@ -238,6 +266,9 @@ io::Task<void> GpuList::keep_trying() {
       co_await detecting;
     } else if (!is_saved_) {
       save();
+    } else if (has_postponed_devices_) {
+      release_held_devices();
+      pause_ms = kFirstDetectionPauseMs / 2;
     } else if (numbering_ == MigNumbering::earlier_flurm && registration_.registered()) {
       auto renumbering = renumber();
       co_await renumbering;

@@ -12,6 +12,7 @@
 #include "noded/context/node_context.hpp"
 #include "noded/reporting/readiness.hpp"
 #include "noded/reporting/registration.hpp"
+#include "noded/resources/held_devices.hpp"
 #include "noded/resources/mig_numbering.hpp"
 
 namespace flurm::noded {
@@ -27,13 +28,17 @@ class GpuList {
   io::Task<void> start();
   /// Call as soon as the node's setup was replaced.
   void reconfigured();
+  /// Begins to use the configured devices, if they were waiting for jobs that have ended.
+  void release_held_devices();
 
  private:
   bool needs_predecessor() const;
   std::optional<MigNumbering> numbering_of_steps() const;
   bool jobs_may_hold_gpus() const;
+  bool jobs_may_hold(const GresKind& kind) const;
   Result<ResolvedGres> resolve(const DetectedGpus& gpus, MigNumbering numbering) const;
   void update();
+  bool has_work() const;
   std::string choose();
   std::string use_fresh(Result<ResolvedGres> fresh, bool keeps_list);
   void settle_numbering();
@@ -49,6 +54,8 @@ class GpuList {
   Readiness& readiness_;
   Registration& registration_;
   Condition wake_;
+  HeldDevices held_;
+  bool has_postponed_devices_ = false;
   DetectedGpus found_;                  ///< by the last detection
   std::optional<DetectedGpus> in_use_;  ///< unset: no list has matched the configuration
   MigNumbering numbering_ = MigNumbering::current;

@@ -3,6 +3,7 @@
 
 #include "base/log.hpp"
 #include "noded/context/spec_override.hpp"
+#include "wire/job_monitor.hpp"
 
 namespace flurm::noded {
 
@@ -33,6 +34,7 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
   m.free_mem = free_memory_mib();
   m.energy = node_.energy_now();
   m.flags = wire::slurmd_reg_flag_resp;
+  if (node_.spank.epilog && setup.config.runs_prologs) m.flags |= wire::kRegistersSpankEpilog;
   m.gres_info = packed_report(setup.gres, setup.hardware.cpus, protocol);
   m.dynamic_conf = setup.given_conf;
   if (!setup.dynamic_line.empty()) {
