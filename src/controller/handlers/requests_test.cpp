@@ -285,7 +285,6 @@ TEST(NodeRecords, show_each_change_in_each_form) {
 
 TEST(Sluids, follow_jobs_that_come_and_start_over) {
   World w;
-  w.use_newest_format();
   Sluids sluids;
   const JobId first = w.submit();
   const std::uint64_t first_run = w.at(first).sluid;

@@ -20,7 +20,6 @@ struct Power : testing::Test, state::test::World {
   TimeS leading_since;
 
   Power() {
-    use_newest_format();
     file.settings = state.settings;
     file.settings.power.enabled = true;
     file.settings.suspend_time = 100;

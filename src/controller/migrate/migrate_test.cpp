@@ -34,7 +34,6 @@ struct Site {
 
   static World empty() {
     World world;
-    world.use_newest_format();
     return world;
   }
   World shadow() const {

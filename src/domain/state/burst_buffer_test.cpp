@@ -12,7 +12,6 @@ using model::BufferStep;
 /// A pool of 10.
 struct Buffers : testing::Test, test::World {
   Buffers() {
-    use_newest_format();
     stored(SetBufferPools{{{.name = "fast", .total = 10}}});
   }
   Reply stored(Command command) {

@@ -10,7 +10,6 @@ namespace {
 TEST(ClockLeap, a_running_job_keeps_the_rest_of_its_time_limit) {
   constexpr std::int64_t kDayS = 86'400;
   test::World w;
-  w.use_newest_format();
   const JobId id = w.submit();  // for ten minutes
   w.start(id);
   edit_job(w.state, id, [](model::Job& job) { job.launched = true; });

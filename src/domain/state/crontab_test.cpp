@@ -27,7 +27,6 @@ const model::Crontab& crontab(const World& w) { return *w.state.crontabs.find(kU
 
 TEST(Crontab, removing_it_spares_another_users_job_that_has_the_id_of_a_line) {
   World w = with_lines(1);
-  w.use_newest_format();
   const JobId id = crontab(w).jobs.at(0);
   auto stale = std::make_shared<model::Crontab>(crontab(w));
   stale->user_id = kUser + 1;

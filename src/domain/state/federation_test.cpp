@@ -8,7 +8,6 @@ namespace {
 class FederatedUpdate : public testing::Test {
  protected:
   FederatedUpdate() {
-    w.use_newest_format();
     w.run(SetFederation{.name = "f", .self = 1, .members = {{.id = 1, .name = "a"}, {.id = 2, .name = "b"}}});
   }
 

@@ -13,6 +13,7 @@ using namespace std::string_view_literals;
 
 TEST(Format, a_state_is_stored_in_the_format_in_use) {
   World w;
+  w.go_back_to_format(kOldestFormat);
   w.submit();
   ASSERT_EQ(w.state.format, kOldestFormat);
   ASSERT_GT(kFormat, kOldestFormat) << "this test is built as the next release";

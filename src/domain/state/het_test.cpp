@@ -68,7 +68,6 @@ TEST(HetJob, starts_together_or_not_at_all) {
 
 TEST(HetJob, an_invalid_dependency_at_submission_ends_all) {
   Het w;
-  w.use_newest_format();
   w.state.settings.kill_invalid_dependency = true;
   w.cancel({{.job = w.leader}});
   SubmitJob dependent = w.job();
@@ -79,7 +78,6 @@ TEST(HetJob, an_invalid_dependency_at_submission_ends_all) {
 
 TEST(HetJob, is_not_requeued_in_part) {
   Het w;
-  w.use_newest_format();
   edit_job(w.state, w.second, [](model::Job& job) { job.requeue_allowed = false; });
   w.cancel({{.job = w.leader}});
   EXPECT_EQ(w.run(RequeueJobs{.targets = {{.job = w.leader}}}).code, Errc::disabled);
@@ -88,7 +86,6 @@ TEST(HetJob, is_not_requeued_in_part) {
 
 TEST(HetJob, a_node_failure_also_requeues_a_cancelled_component) {
   Het w;
-  w.use_newest_format();
   w.start_both();
   w.cancel({{.job = w.second}});
   w.clean(w.second, 1);
@@ -98,7 +95,6 @@ TEST(HetJob, a_node_failure_also_requeues_a_cancelled_component) {
 
 TEST(HetJob, stays_whole_while_configuring_and_is_launched_after_a_suspension) {
   Het w;
-  w.use_newest_format();
   w.state.settings.controller_prolog = true;
   const std::uint64_t prolog = w.state.next_effect_id;
   w.start_both();
@@ -140,7 +136,7 @@ TEST(HetJob, of_a_running_one_a_component_may_go) {
 TEST(HetJob, is_forgotten_as_a_whole) {
   for (const std::uint16_t format : {std::uint16_t{13}, kFormat}) {
     Het w;
-    w.run(UseFormat{format});
+    w.go_back_to_format(format);
     const auto after = [&](std::int64_t seconds) {
       w.now = w.now + seconds;
       w.run(Tick{});
@@ -160,7 +156,6 @@ TEST(HetJob, is_forgotten_as_a_whole) {
 
 TEST(HetJob, its_first_component_is_kept_while_another_cleans_up) {
   Het w;
-  w.use_newest_format();
   w.start_both();
   w.finish(w.leader);
   w.now = w.now + 1000;

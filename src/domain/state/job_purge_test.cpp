@@ -11,7 +11,6 @@ namespace {
 class CancelledTask : public testing::Test {
  protected:
   CancelledTask() {
-    w.use_newest_format();
     awaited = w.submit();
     w.start(awaited);
     SubmitJob submit = w.job();

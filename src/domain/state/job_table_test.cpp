@@ -36,7 +36,7 @@ void expect_shared(const ClusterState& state, JobId one, JobId other) {
 TEST(JobTable, jobs_of_a_user_share_what_is_equal_also_after_a_start) {
   for (const bool newest : {false, true}) {
     World w;
-    if (newest) w.use_newest_format();
+    if (!newest) w.go_back_to_format(kOldestFormat);
     const JobId first = w.run(of_a_loop(w, 1)).job;
     w.run(of_a_loop(w, 3, 4711));
     const JobId second = w.run(of_a_loop(w, 2)).job;
@@ -47,7 +47,6 @@ TEST(JobTable, jobs_of_a_user_share_what_is_equal_also_after_a_start) {
 
 TEST(JobTable, a_snapshot_holds_a_script_and_an_environment_once) {
   World w;
-  w.use_newest_format();
   w.run(of_a_loop(w, 0));
   const std::size_t with_one = save(w.state).size();
   for (unsigned round = 1; round <= 100; ++round) w.run(of_a_loop(w, round));
@@ -56,7 +55,6 @@ TEST(JobTable, a_snapshot_holds_a_script_and_an_environment_once) {
 
 TEST(JobTable, a_snapshot_holds_a_script_once_for_arrays_whose_tasks_take_turns) {
   World w;
-  w.use_newest_format();
   std::vector<JobId> arrays;
   for (const char letter : {'a', 'b'}) {
     SubmitJob submit = w.job();
@@ -73,7 +71,6 @@ TEST(JobTable, a_snapshot_holds_a_script_once_for_arrays_whose_tasks_take_turns)
 
 TEST(JobTable, reports_that_wait_hold_the_script_and_the_request_of_an_array_once) {
   World w;
-  w.use_newest_format();
   w.state.settings.accounting = w.state.settings.store_script = true;
   SubmitJob submit = w.job();
   submit.payload.script = std::string(100'000, 's');
@@ -94,7 +91,6 @@ TEST(JobTable, reports_that_wait_hold_the_script_and_the_request_of_an_array_onc
 
 TEST(JobTable, a_job_that_waits_as_the_one_before_takes_a_few_bytes) {
   World w;
-  w.use_newest_format();
   w.submit();
   const std::size_t with_one = save(w.state).size();
   for (int i = 0; i < 100; ++i) w.submit();
@@ -120,7 +116,6 @@ constexpr void (*kChanges[])(model::Job&) = {
 TEST(JobTable, jobs_that_are_nearly_alike_are_read_as_they_were_in_each_format) {
   std::mt19937 random(24);
   World w;
-  w.use_newest_format();
   for (int i = 0; i < 1000; ++i) {
     model::Job job = w.at(w.submit());
     kChanges[random() % std::size(kChanges)](job);
@@ -137,7 +132,6 @@ TEST(JobTable, any_jobs_are_read_as_they_were) {
   std::mt19937 random(24);
   const auto text = [&] { return std::string(random() % 3, static_cast<char>('a' + random() % 2)); };
   World w;
-  w.use_newest_format();
   for (int i = 0; i < 2000; ++i) {
     SubmitJob submit = w.job();
     submit.request.user_id = 1000 + random() % 3;

@@ -12,10 +12,7 @@ namespace {
 using enum NodeVerdict;
 
 struct Stamped : test::World {
-  explicit Stamped(std::uint64_t token = 7) {
-    use_newest_format();
-    run(BeginTerm{.token = token});
-  }
+  explicit Stamped(std::uint64_t token = 7) { run(BeginTerm{.token = token}); }
   void work() {
     now = now + 10;
     submit();

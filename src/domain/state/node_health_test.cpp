@@ -13,7 +13,7 @@ using Action = model::NodeAction::Kind;
 using model::Outcome;
 
 struct HealthWorld : test::World {
-  HealthWorld() : World(8) { use_newest_format(); }
+  HealthWorld() : World(8) {}
 
   JobId running(std::uint32_t user, model::NodeId node, std::uint64_t cores = 1) {
     SubmitJob submit = job(100'000);
@@ -110,7 +110,7 @@ TEST(NodeHealth, an_outage_counts_once) {
 
 TEST(NodeHealth, earlier_formats_record_nothing) {
   test::World w;
-  w.run(UseFormat{model::kRecoversJobs});
+  w.go_back_to_format(model::kRecoversJobs);
   const JobId id = w.submit();
   w.start(id);
   w.now = w.now + 1000;

@@ -308,6 +308,7 @@ TEST(Races, a_finished_task_starts_over_with_a_warning_of_its_own) {
 
 TEST(Signals, a_job_that_got_sigstop_says_so_until_it_goes_on_or_ends) {
   World w;
+  w.go_back_to_format(kOldestFormat);
   const JobId id = w.submit();
   w.start(id);
   w.cancel({one(id)}, kSigStop);
@@ -326,7 +327,6 @@ TEST(Signals, a_job_that_got_sigstop_says_so_until_it_goes_on_or_ends) {
 
 TEST(Suspension, leaves_a_jobs_cores_to_others) {
   World w(1);
-  w.use_newest_format();
   const JobId first = w.submit(), next = w.submit();
   w.start(first, 0, 0xf);
   w.start(next, 0, 0xf);

@@ -68,7 +68,6 @@ TEST(Reboot, is_over_when_the_node_has_booted_since) {
 
 TEST(Reboot, is_not_late_while_the_node_may_be_back_unheard) {
   Reboot w;
-  w.use_newest_format();
   w.ask();
   w.tick();
   w.now = w.now + 100'000;
@@ -80,7 +79,6 @@ TEST(Reboot, is_not_late_while_the_node_may_be_back_unheard) {
 
 TEST(Reboot, is_not_taken_from_the_time_limit_of_its_job) {
   Reboot w;
-  w.use_newest_format();
   w.state.settings.reboot_timeout_s = 600;
   SubmitJob wish = w.job(1);
   wish.request.reboot = 1;

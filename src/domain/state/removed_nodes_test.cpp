@@ -22,7 +22,6 @@ void tick_after(World& w, std::int64_t seconds) {
 
 TEST(RemovedNodes, a_stream_of_new_names_does_not_grow_the_state) {
   World w(1);
-  w.use_newest_format();
   add_dynamic_node(w, "cloud0");
   for (int i = 1; i < 100; ++i) {
     add_dynamic_node(w, "cloud" + std::to_string(i));
@@ -36,7 +35,6 @@ TEST(RemovedNodes, a_stream_of_new_names_does_not_grow_the_state) {
 
 TEST(RemovedNodes, an_id_is_not_reused_at_once) {
   World w(1);
-  w.use_newest_format();
   const model::NodeId early = add_dynamic_node(w, "early"), late = add_dynamic_node(w, "late");
   w.run(RemoveNode{.name = "early"});
   tick_after(w, kRemovedNodeAgeS - 1);
@@ -48,7 +46,6 @@ TEST(RemovedNodes, an_id_is_not_reused_at_once) {
 
 TEST(RemovedNodes, a_node_stays_as_long_as_a_job_that_ran_on_it) {
   World w(2);
-  w.use_newest_format();
   w.state.settings.min_job_age_s = 3 * kRemovedNodeAgeS;
   const JobId job = w.submit();
   w.start(job, 1);
@@ -63,6 +60,7 @@ TEST(RemovedNodes, a_node_stays_as_long_as_a_job_that_ran_on_it) {
 
 TEST(RemovedNodes, those_of_an_earlier_format_are_purged_after_the_upgrade) {
   World w(2);
+  w.go_back_to_format(kOldestFormat);
   w.run(RemoveNode{.name = "n2"});
   tick_after(w, kRemovedNodeAgeS);
   EXPECT_EQ(w.state.nodes.size(), 2U);

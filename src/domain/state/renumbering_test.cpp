@@ -9,7 +9,6 @@ struct RenumberingWorld : test::World {
   model::NodeConfig config;
 
   RenumberingWorld() : World(1), config(state.node(0)->config) {
-    use_newest_format();
     state.settings.gres_types = "gpu";
     configure("gpu:a100:2,gpu:t4:2");
     report(2, 2);

@@ -101,7 +101,6 @@ TEST(Reports, a_cluster_without_jobs_has_none_left_over_and_one_with_jobs_tells_
 
 TEST(Reports, a_powered_down_cloud_node_is_reported_again) {
   Accounted w;
-  w.use_newest_format();
   w.state.nodes.for_each([&](std::uint64_t id, const auto& first) {
     auto node = std::make_shared<model::Node>(*first);
     node->power.managed = true;
@@ -253,7 +252,6 @@ TEST(Reports, they_are_kept_with_the_state) {
 
 TEST(Reports, a_dependent_job_is_not_eligible_at_its_begin_time) {
   Accounted w;
-  w.use_newest_format();
   const JobId first = w.submit();
   SubmitJob later = w.job();
   later.request.begin_time = w.now + 10;

@@ -54,7 +54,6 @@ TEST(Requeue, exit_codes_that_start_a_job_over) {
 
 TEST(Requeue, after_is_not_satisfied_by_a_run_that_may_never_be_launched) {
   World w;
-  w.use_newest_format();
   w.state.settings.controller_prolog = true;
   const JobId first = w.submit(), second = w.submit_after("after:" + std::to_string(first.v));
   w.start(first);
@@ -75,7 +74,6 @@ JobId expedited(World& w) {
 
 TEST(Requeue, an_expedited_one_after_a_failed_node_comes_first) {
   World w;
-  w.use_newest_format();
   w.state.settings.requeue_wait_s = 121;
   const JobId id = expedited(w);
   w.run(NodesSeen{.answered = {}, .silent = {}, .down = {0}});
@@ -89,7 +87,6 @@ TEST(Requeue, an_expedited_one_after_a_failed_node_comes_first) {
 
 TEST(Requeue, of_an_array_includes_the_tasks_that_have_run_while_others_still_do) {
   World w;
-  w.use_newest_format();
   const JobId array = w.submit_array("0-2");
   w.cancel({{.job = array, .tasks = *model::TaskSet::parse("1", 9)}});
   w.start(array, 0, 1, 0);
@@ -104,7 +101,6 @@ TEST(Requeue, of_an_array_includes_the_tasks_that_have_run_while_others_still_do
 
 TEST(Requeue, one_that_is_cancelled_before_its_next_run_names_no_failed_node) {
   World w;
-  w.use_newest_format();
   const JobId id = w.submit();
   w.start(id);
   w.run(NodesSeen{.answered = {}, .silent = {}, .down = {0}});
@@ -115,7 +111,6 @@ TEST(Requeue, one_that_is_cancelled_before_its_next_run_names_no_failed_node) {
 
 TEST(Requeue, an_expedited_one_after_a_failed_script_needs_a_failed_epilog) {
   World w;
-  w.use_newest_format();
   const JobId id = expedited(w);
   w.end(id, exited(1));
   w.run(NodeCleaned{.job = id, .node = 0, .epilog_rc = 1});
@@ -137,7 +132,6 @@ TEST(Requeue, an_expedited_one_after_a_failed_script_needs_a_failed_epilog) {
 
 TEST(Requeue, an_expedited_one_that_succeeds_is_over) {
   World w;
-  w.use_newest_format();
   const JobId id = expedited(w);
   w.finish(id);
   EXPECT_EQ(w.shown(id), "COMPLETED");
@@ -221,7 +215,6 @@ TEST(Requeue, the_special_exit_state_lasts_until_release) {
 
 TEST(Requeue, only_operators_release_a_job_that_reached_max_batch_requeue) {
   World w;
-  w.use_newest_format();
   const JobId id = w.submit();
   for (int i = 0; i < 5; ++i) {
     w.start(id, 0);

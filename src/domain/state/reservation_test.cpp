@@ -151,7 +151,6 @@ TEST(Reservation, jobs_end_with_it_and_it_goes) {
 TEST(Reservation, an_overrun_counts_from_the_occurrence_in_which_the_job_started) {
   constexpr std::int64_t kOverRunS = 2 * 3600;
   ReservedWorld w;
-  w.use_newest_format();
   Reservation hourly = w.draft("a", {0});
   hourly.flags = flag::hourly;
   hourly.end = hourly.start + 1800;
@@ -284,7 +283,6 @@ std::string scripts_after(ReservedWorld& w, std::int64_t seconds) {
 
 TEST(Reservation, its_scripts_run_once_for_each_occurrence) {
   ReservedWorld w;
-  w.use_newest_format();
   Reservation daily = w.draft("a", {0}, 100);
   daily.flags = flag::daily;
   w.put(daily);
@@ -309,6 +307,7 @@ TEST(Reservation, its_scripts_run_once_for_each_occurrence) {
 
 TEST(Reservation, an_epilog_follows_a_purge_but_not_a_deletion) {
   ReservedWorld w;
+  w.go_back_to_format(kOldestFormat);
   w.put(w.draft("older", {2}));
   w.use_newest_format();
   Reservation unused = w.draft("unused", {0});

@@ -10,7 +10,6 @@ namespace {
 class TimeAhead : public ::testing::Test {
  protected:
   void SetUp() override {
-    world_.use_newest_format();
     pass(86'400);
     world_.now = right_;
   }

@@ -260,7 +260,7 @@ TEST(Resize, what_cannot_be_given_is_refused) {
 TEST(Resize, a_user_gives_nothing_to_another_users_job) {
   for (const std::uint16_t format : {kUpdatesNodeChoice, kRestrictsUserUpdates}) {
     Resized w;
-    w.run(UseFormat{format});
+    w.go_back_to_format(format);
     SubmitJob others = w.allocation();
     others.request.user_id = 1001;
     const JobId to = w.on({0}, 1, others);

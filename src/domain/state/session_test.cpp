@@ -33,7 +33,6 @@ TEST(Session, it_is_remembered_across_a_snapshot) {
 
 TEST(Session, the_reply_of_a_command_that_rolls_back_stays_in_its_session) {
   World w;
-  w.use_newest_format();
   for (const std::uint64_t session : {7, 8, 9}) submit_as(w, {.session = session, .number = 1});
   SubmitJob refused = w.job();
   refused.partitions = "nowhere";

@@ -20,7 +20,6 @@ struct SignedIn : test::World {
 TEST(SignIns, a_new_user_of_a_uid_ends_those_of_the_previous_one) {
   using enum ChangeSignIns::Action;
   SignedIn w;
-  w.use_newest_format();
   w.change(add_link, "erin", "used");
   w.change(add_link, "erin", "unused");
   ASSERT_EQ(w.change(use_link, "erin", "used"), Errc::success);
@@ -34,7 +33,7 @@ TEST(SignIns, a_new_user_of_a_uid_ends_those_of_the_previous_one) {
 TEST(SignIns, those_of_the_previous_format_get_their_name_later) {
   using enum ChangeSignIns::Action;
   SignedIn w;
-  w.run(UseFormat{kHasSignIns});
+  w.go_back_to_format(kHasSignIns);
   w.change(add_link, "erin", "link");
   EXPECT_EQ(w.stored().user_name, "");
   w.use_newest_format();

@@ -9,7 +9,6 @@ namespace {
 
 TEST(Sluid, each_job_has_its_own) {
   World w;
-  w.use_newest_format();
   const JobId first = w.submit(), second = w.submit(), array = w.submit_array("0-3");
   w.start(array, 0, 1, 1);
   SubmitHetJob het;
@@ -28,7 +27,6 @@ TEST(Sluid, each_job_has_its_own) {
 
 TEST(Sluid, another_run_has_another) {
   World w;
-  w.use_newest_format();
   const JobId id = w.submit();
   const std::uint64_t first = w.at(id).sluid;
   w.start(id);
@@ -41,6 +39,7 @@ TEST(Sluid, another_run_has_another) {
 
 TEST(Sluid, jobs_of_an_earlier_release_get_one_with_the_new_format) {
   World w;
+  w.go_back_to_format(kOldestFormat);
   const JobId id = w.submit(), over = w.submit();
   w.start(over);
   w.finish(over);

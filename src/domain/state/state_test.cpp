@@ -256,7 +256,6 @@ TEST(State, failed_launch_holds_the_job_and_drains_the_node) {
 
 TEST(State, an_unstarted_job_leaves_a_drained_node_without_a_penalty) {
   World w;
-  w.use_newest_format();
   w.state.settings.requeue_wait_s = 121;
   const JobId id = w.submit();
   edit_job(w.state, id, [](model::Job& job) { job.requeue_allowed = false; });
@@ -273,7 +272,6 @@ TEST(State, an_unstarted_job_leaves_a_drained_node_without_a_penalty) {
 
 TEST(State, a_drained_node_keeps_its_reason_through_a_silence) {
   World w;
-  w.use_newest_format();
   w.run(UpdateNodes{.nodes = {0, 1}, .state = model::node_flag::drain, .reason = "full"});
   w.run(UpdateNodes{.nodes = {2}, .state = model::node_flag::drain, .reason = std::string(kRejectsCredentials)});
   w.run(NodesSeen{.down = {0, 1, 2}});

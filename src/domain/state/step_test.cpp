@@ -105,7 +105,6 @@ struct Ports : Held {
 
 TEST(AsyncSteps, the_queue_and_its_waiters_are_bounded) {
   Held w;
-  w.use_newest_format();
   w.begin();
   QueueStep step = w.waiting(0);
   step.request.launch = std::string(std::size_t{4} << 20, 'x');
@@ -476,7 +475,6 @@ TEST(Step, is_stored) {
 
 TEST(Swait, it_stays_released_when_another_step_starts) {
   Held w;
-  w.use_newest_format();
   w.begin();
   w.run(w.step(1));
   w.run(w.step(2));

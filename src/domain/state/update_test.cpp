@@ -33,7 +33,6 @@ TEST(UpdateJobs, what_a_running_job_has_already_is_no_change) {
 // The controller that took the user's request did not know of the operator's yet.
 TEST(UpdateJobs, a_users_hold_does_not_replace_an_operators_that_came_just_before) {
   World w;
-  w.use_newest_format();
   const JobId id = w.submit();
   UpdateJobs hold{.targets = {{.job = id, .tasks = {}}}, .by_operator = true};
   hold.priority = 0;
@@ -48,7 +47,6 @@ TEST(UpdateJobs, a_users_hold_does_not_replace_an_operators_that_came_just_befor
 
 TEST(UpdateJobs, an_explicit_priority_clears_the_nice_value) {
   World w;
-  w.use_newest_format();
   const JobId id = w.submit();
   UpdateJobs update{.targets = {{.job = id, .tasks = {}}}, .by_operator = true};
   update.nice = kNiceOffset + 100;
@@ -63,7 +61,7 @@ TEST(UpdateJobs, an_explicit_priority_clears_the_nice_value) {
 TEST(UpdateJobs, an_operators_hold_needs_an_operator_after_another_reason_replaced_it) {
   for (const std::uint16_t format : {kGuardsMaxRequeueHolds, kRestrictsUserUpdates}) {
     World w;
-    w.run(UseFormat{format});
+    w.go_back_to_format(format);
     const JobId id = w.submit();
     w.start(id);
     UpdateJobs update{.targets = {{.job = id, .tasks = {}}}, .by_operator = true};

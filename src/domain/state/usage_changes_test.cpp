@@ -14,7 +14,6 @@ namespace {
 struct Tree : test::World {
   static constexpr std::uint32_t kLast = 9;
 
-  Tree() { use_newest_format(); }
 
   /// Gives them random parents in one command.
   void shuffle(std::mt19937& chance, bool whole) {

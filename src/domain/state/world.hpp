@@ -14,6 +14,7 @@ struct World {
   TimeS now{1'700'000'000};
 
   explicit World(int nodes = 4, std::uint16_t cpus = 4) {
+    use_newest_format();
     Configure configure;
     configure.settings.cluster_name = "test";
     configure.settings.min_job_age_s = 300;
@@ -36,6 +37,8 @@ struct World {
 
   /// As where all controllers know the newest format.
   void use_newest_format() { run(UseFormat{kFormat}); }
+  /// For what an earlier release did. Call it before the commands that matter.
+  void go_back_to_format(std::uint16_t format) { state.format = format; }
   Reply run(Command command) { return apply(state, {.now = now, .command = std::move(command)}); }
   void up(const std::string& node, std::vector<JobId> running = {}) {
     RegisterNode report{.name = node};

@@ -24,7 +24,6 @@ struct Site : state::test::World {
   conf::Config config;
 
   Site() : World(0) {
-    use_newest_format();
     state::Configure configure{.settings = state.settings};
     configure.settings.accounting = true;
     configure.settings.gres_types = "gpu,shard";

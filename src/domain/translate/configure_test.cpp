@@ -17,7 +17,6 @@ struct ConfiguredWorld : state::test::World {
   conf::Config config;
 
   explicit ConfiguredWorld(const std::string& lines) : World(1) {
-    use_newest_format();
     std::vector<conf::Diagnostic> problems;
     const std::string usual =
         "ClusterName=test\nSlurmctldHost=h\nSelectType=select/cons_tres\n"

@@ -19,7 +19,6 @@ class FederationHistory {
  public:
   explicit FederationHistory(unsigned seed) : random_(seed), version_(wire::kVersions[seed % wire::kVersions.size()]) {
     for (const ClusterId id : kIds) {
-      at(id).use_newest_format();
       at(id).state.settings.min_job_age_s = 0;
       at(id).run(state::SetFederation{.name = "f",
                                       .self = id,

@@ -101,7 +101,6 @@ TEST(JobInfo, a_jobs_life) {
 
 TEST(JobInfo, a_begin_time_that_has_passed_is_not_shown_for_a_dependent_job) {
   World w;
-  w.use_newest_format();
   state::SubmitJob submit = w.job();
   const TimeS begin = w.now + 100;
   submit.request.begin_time = begin;

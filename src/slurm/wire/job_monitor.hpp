@@ -13,7 +13,7 @@ namespace flurm::wire {
 /// A response has the number of its request.
 inline constexpr MsgType kJobUsage{0xf100}, kJobOutput{0xf101}, kJobProgress{0xf102}, kGpuIdleTimes{0xf103};
 /// To a JobUsageRequest. The response is a return code: eagain if a process of the job is in uninterruptible sleep.
-inline constexpr MsgType kJobSleep{0xf110};
+inline constexpr MsgType kJobSleep{0xf104};
 
 /// In the flags of a registration, where slurmctld ignores it: a SPANK plugin of the node has a job epilog.
 inline constexpr std::uint16_t kRegistersSpankEpilog = 0x8000;

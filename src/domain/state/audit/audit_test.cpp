@@ -18,7 +18,7 @@ const Origin kRoot{0, "root", "10.0.0.1", "rpc", "REQUEST", true};
 const Origin kAnn{1000, "ann", "10.0.0.2", "rpc", "REQUEST", false};
 
 struct AuditedWorld : test::World {
-  explicit AuditedWorld(int nodes = 4) : World(nodes) { use_newest_format(); }
+  explicit AuditedWorld(int nodes = 4) : World(nodes) {}
 
   static Entry entry(const Origin& origin, Command command, TimeS time) {
     command.audit_request = std::make_shared<const Request>(Request{origin});
@@ -132,7 +132,7 @@ TEST(Audit, rejected_and_repeated_commands_get_no_record) {
 
 TEST(Audit, the_previous_format_has_no_trace_of_it) {
   test::World w;
-  w.run(UseFormat{kFirstFormat - 1});
+  w.go_back_to_format(kFirstFormat - 1);
   const Entry entry = AuditedWorld::entry(kRoot, SetDampening{3}, w.now);
   EXPECT_EQ(encode(entry, w.state.format), encode({w.now, SetDampening{3}}, w.state.format));
   apply(w.state, entry);
