@@ -106,6 +106,14 @@ groups:
         annotations:
           summary: "Accounting records were rejected or dropped: see flurm status"
 
+      - alert: FlurmJobCompletionLoss
+        expr: max(increase(flurm_job_completion_records_lost_total[1h])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Job completion records were rejected or dropped: see the jobcomp events in the leader's log"
+
       - alert: FlurmDraining
         expr: max(flurm_draining) > 0
         for: 1h

@@ -161,10 +161,12 @@ void add_service(Exposition& out, const Observed& now) {
   out.gauge("accounting_records_waiting", "Records queued for the accounting daemon").value(now.state.reports.size());
   out.gauge("accounting_disconnected", "1 on a leader that cannot reach the accounting daemon")
       .value(int{process.lacks_accounting});
-  out.counter("accounting_records_dropped_total", "Step records dropped because the queue exceeded MaxDBDMsgs")
+  out.counter("accounting_records_dropped_total", "Step records dropped because the queue was full")
       .value(now.state.reports_dropped);
   out.counter("accounting_records_refused_total", "Accounting records permanently rejected by the database")
       .value(process.statistics.records_refused);
+  out.counter("job_completion_records_lost_total", "Records that JobCompLoc rejected, or that exceeded its queue")
+      .value(process.statistics.completions_lost);
 }
 
 }  // namespace

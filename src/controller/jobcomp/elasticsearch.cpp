@@ -1,7 +1,9 @@
 // jobcomp/elasticsearch.cpp — see receivers.hpp.
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <optional>
+#include <utility>
 
 #include "fmt/format.h"
 #include "jobcomp/receivers.hpp"
@@ -50,47 +52,51 @@ std::optional<Url> parse_url(std::string_view text) {
   return url;
 }
 
-/// Other answers of 400 are about the index or the address, and would be given to every document.
-bool is_about_document(int status, const std::string& answer) {
-  static constexpr std::string_view kCauses[] = {"mapper_parsing_exception",
-                                                 "document_parsing_exception",
-                                                 "max_bytes_length_exceeded_exception",
-                                                 "immense term",
-                                                 "strict_dynamic_mapping_exception",
-                                                 "cannot be changed from type",
-                                                 "Limit of total fields",
-                                                 "json_parse_exception",
-                                                 "x_content_parse_exception",
-                                                 "script_exception",
-                                                 "fail_processor_exception"};
-  const auto is_named = [&](std::string_view cause) { return answer.contains(cause); };
-  return status == 413 || (status == 400 && std::ranges::any_of(kCauses, is_named));
+enum class Culprit : std::uint8_t {
+  receiver,  ///< its index or address, which would refuse every document
+  document,
+  either,  ///< a mapping or pipeline can be wrong for one document or for all
+};
+
+Culprit culprit_of(int status, const std::string& answer) {
+  const auto names = [&](std::initializer_list<std::string_view> causes) {
+    return std::ranges::any_of(causes, [&](std::string_view cause) { return answer.contains(cause); });
+  };
+  if (status == 413) return Culprit::document;
+  if (status != 400 || names({"strict_dynamic_mapping_exception", "Limit of total fields"})) return Culprit::receiver;
+  if (names({"max_bytes_length_exceeded_exception", "immense term"})) return Culprit::document;
+  return names({"mapper_parsing_exception", "document_parsing_exception", "cannot be changed from type",
+                "json_parse_exception", "x_content_parse_exception", "script_exception", "fail_processor_exception"})
+             ? Culprit::either
+             : Culprit::receiver;
 }
 
+/// A document that may be refused for the receiver's fault is given up only when a later one has been accepted.
 void post_all(const Url& url, std::span<const std::string> documents, Interruption& interruption, Delivered& out) {
   http_client::Client client({.origin = url.origin,
                               .user = url.user,
                               .password = url.password,
                               .keep_alive = true,
                               .interruption = &interruption});
-  for (const std::string& document : documents) {
-    if (interruption.raised()) return;
+  std::vector<Delivered::Refusal> doubtful;
+  for (std::size_t i = 0; i < documents.size() && !interruption.raised(); ++i) {
     const auto result =
-        client.send({.method = "POST", .target = url.path, .content_type = "application/json", .body = document});
+        client.send({.method = "POST", .target = url.path, .content_type = "application/json", .body = documents[i]});
     if (!result) {
       out.trouble = result.error().text;
       return;
     }
-    const std::string& answer = result->body;
     if (result->status != 200 && result->status != 201) {
-      std::string why = fmt::format("{}: HTTP {}; {}", url.origin, result->status, answer.substr(0, kAnswerBytesTold));
-      if (!is_about_document(result->status, answer)) {
-        out.trouble = std::move(why);
-        return;
-      }
-      out.refusals.push_back({out.count, std::move(why)});
+      out.trouble =
+          fmt::format("{}: HTTP {}; {}", url.origin, result->status, result->body.substr(0, kAnswerBytesTold));
+      const Culprit culprit = culprit_of(result->status, result->body);
+      if (culprit == Culprit::receiver) return;
+      doubtful.push_back({i, out.trouble});
+      if (culprit == Culprit::either || doubtful.size() > 1) continue;
     }
-    ++out.count;
+    std::ranges::move(std::exchange(doubtful, {}), std::back_inserter(out.refusals));
+    out.trouble.clear();
+    out.count = i + 1;
   }
 }
 

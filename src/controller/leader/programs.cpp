@@ -39,7 +39,7 @@ constexpr std::uint64_t kLookFirstMs = 10, kLookMs = 200;
 constexpr std::int64_t kForeverMs = std::int64_t{365} * 24 * 3600 * 1000;
 
 /// Records of JobCompType: so many share a write, and so many wait at most for a receiver that is broken or slow.
-constexpr std::size_t kCompletionsAtOnce = 1000, kCompletionsWaitingMax = 100'000;
+constexpr std::size_t kCompletionsAtOnce = 1000, kCompletionsWaitingMax = 1'000'000;
 constexpr std::uint64_t kCompletionRetryMs = 2000;
 constexpr std::int64_t kCompletionScriptMs = 600'000;
 
@@ -302,9 +302,11 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
   const Result<int> ended = co_await running;
   if (!ended && ended.error().code != Errc::timed_out) co_return std::unexpected(ended.error());
   // A script that ran has had its record; another try might fail on it for ever.
-  if (!ended || *ended != 0)
+  if (!ended || *ended != 0) {
     log(Level::error, "jobcomp.script_failed",
         {{"job_id", job->id.v}, {"error", ended ? fmt::format("wait status {}", *ended) : ended.error().text}});
+    ++context_.statistics.completions_lost;
+  }
   co_return 1;
 }
 
@@ -329,6 +331,7 @@ io::Task<> Effects::log_completions() {
     std::size_t over = logged.value_or(0);
     if (const std::size_t waiting = completions_.size() - over; waiting > kCompletionsWaitingMax) {
       log(Level::error, "jobcomp.dropped", {{"records", waiting - kCompletionsWaitingMax}});
+      context_.statistics.completions_lost += waiting - kCompletionsWaitingMax;
       over += waiting - kCompletionsWaitingMax;
     }
     state::EffectsDone command;

@@ -51,6 +51,7 @@ io::Task<> ship(ControllerContext& context, std::shared_ptr<Shipment> shipment) 
         return deliver_documents(*shipment, *state, *config, users);
       });
   shipment->delivered = co_await work;
+  context.statistics.completions_lost += shipment->delivered->refusals.size();
 }
 
 std::string_view completion_receiver(const conf::Config& config) {

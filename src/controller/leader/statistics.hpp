@@ -13,6 +13,7 @@ struct LastingStatistics {
   Histogram pass_us;
   std::uint64_t records_refused = 0;  // by accounting's database, for good
   std::string last_refusal;
+  std::uint64_t completions_lost = 0;  // records that JobCompLoc will never get
 };
 
 struct Statistics : LastingStatistics {

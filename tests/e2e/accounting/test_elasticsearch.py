@@ -150,6 +150,19 @@ class Elasticsearch(unittest.TestCase):
             self.assertRegex(log, r"jobcomp.refused job_id=3 .*mapper_parsing_exception.* Name=c ")
             self.assertNotIn("secret", log)
 
+    def test_an_index_that_refuses_every_document_loses_none(self):
+        for cause in "strict_dynamic_mapping_exception", "mapper_parsing_exception":
+            with self.subTest(cause), Index() as index, indexing(index.place) as c:
+                index.answer = lambda each: (400, cause)
+                for name in "ab":
+                    c.wait_state(c.submit("-J", name), "COMPLETED")
+                logged(c, "jobcomp.failed")
+                self.assertIn("JobCompLoc", c.try_run(c.bin + "/flurm", "health", "--dir", c.dir).stdout)
+                c.down()
+                index.answer = lambda each: (201, "")
+                c.up()
+                self.assertEqual(index.names(2), ["a", "b"])
+
     def test_an_immense_term_blocks_no_other_document(self):
         refusal = json.dumps({"error": {"type": "illegal_argument_exception",
                                         "reason": 'Document contains at least one immense term in field="script"'}})

@@ -42,6 +42,7 @@ TROUBLES = {
     "FlurmAccountingLoss": {
         "flurm_accounting_records_refused_total": ("3+0", "3+1"), "flurm_accounting_records_dropped_total":
         ("0+0", "0+0")},
+    "FlurmJobCompletionLoss": {"flurm_job_completion_records_lost_total": ("3+0", "3+1")},
     "FlurmSiblingUnreachable": {'flurm_federation_sibling_reachable{sibling="b"}': ("1+0", "0+0")},
     "FlurmDraining": {"flurm_draining": ("0+0", "1+0")}, }
 
