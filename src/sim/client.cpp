@@ -86,14 +86,13 @@ io::Task<> Client::cancel(std::uint32_t job) {
   if (succeeded(answer)) promises_.cancelled.insert(job);
 }
 
-/// What was acknowledged to anybody before one asks must be in the answer, unless there may have been no quorum.
+/// What was acknowledged to anybody before one asks must be in the answer.
 io::Task<> Client::look() {
-  const bool calm_before = calm_();
   const Micros asked_at = World::the().now();
   wire::JobInfoRequest request;
   auto asking = timed(requester_.request(MsgType::REQUEST_JOB_INFO, request));
   const Result<rpc::Response> answer = co_await asking;
-  if (!answer || !answer->is<wire::JobInfoArray>() || !calm_before || !calm_()) co_return;
+  if (!answer || !answer->is<wire::JobInfoArray>()) co_return;
   ++promises_.reads;
   std::set<std::uint32_t> seen;
   for (const wire::JobInfo& job : answer->as<wire::JobInfoArray>().job_array) seen.insert(job.step_id.job_id.v);

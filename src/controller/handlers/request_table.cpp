@@ -180,19 +180,24 @@ void replace_sluids(Controller& c, Call& call) {
                        });
 }
 
-bool needs_current_state(const Call& call) {
-  const rpc::Request& request = call.request;
-  if (call.type == MsgType::REQUEST_JOB_INFO_SINGLE && request.is<wire::JobReady>())
-    return request.as<wire::JobReady>().show_flags & wire::kShowCurrent;
-  return request.is<wire::NodeInfoSingle>() && request.as<wire::NodeInfoSingle>().show_flags & wire::kShowCurrent;
-}
-
-/// A stale state cannot tell that a job does not exist, and clients take that error for the job's end.
-Answer read_stale_state(Controller& c, const Call& call, Read read) {
-  Answer answer = read(c, call);
-  const Answer unknown = rc_answer(call, Errc::invalid_job_id);
-  if (answer.type == unknown.type && answer.body == unknown.body) return rc_answer(call, Errc::controller_unreachable);
-  return answer;
+/// Without a quorum, only what describes the cluster is read from the local state. Clients take a job that is missing
+/// from a list for one that has ended, and act on its state.
+bool allows_stale_state(const Call& call) {
+  switch (call.type) {
+    case MsgType::REQUEST_NODE_INFO:
+    case MsgType::REQUEST_PARTITION_INFO:
+    case MsgType::REQUEST_RESERVATION_INFO:
+    case MsgType::REQUEST_TOPO_INFO:
+    case MsgType::REQUEST_TOPO_CONFIG:
+    case MsgType::REQUEST_FRONT_END_INFO:
+    case MsgType::REQUEST_FED_INFO:
+      return true;
+    case MsgType::REQUEST_NODE_INFO_SINGLE:
+      return call.request.is<wire::NodeInfoSingle>() &&
+             !(call.request.as<wire::NodeInfoSingle>().show_flags & wire::kShowCurrent);
+    default:
+      return false;
+  }
 }
 
 }  // namespace
@@ -215,16 +220,13 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     co_return rc_answer(call, Errc::einval);
   }
   const Route& route = found->second;
-  bool is_stale = false;
   if (route.of != Of::process) {
     // Everything that was acknowledged, by whichever controller, is seen by what comes after.
     using enum LeaderProxy::Barrier;
     auto admitting =
         controller.leader_proxy().admit(route.read ? LeaderProxy::Access::read : LeaderProxy::Access::write);
     const LeaderProxy::Barrier barrier = co_await admitting;
-    is_stale = barrier == stale;
-    const bool may_go_on = barrier == current ||
-                           (is_stale && call.type != MsgType::REQUEST_PING && !needs_current_state(call)) ||
+    const bool may_go_on = barrier == current || (barrier == stale && allows_stale_state(call)) ||
                            (barrier == failed && call.type == MsgType::REQUEST_COMPLETE_JOB_ALLOCATION);  // it retries
     if (!may_go_on && route.of == Of::node) co_return Answer::none();
     // Nothing has been done yet. After the first of these codes, Slurm's clients try the next controller.
@@ -245,7 +247,6 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     auto audited = handle_audited(controller, std::move(call), rule, route.read, route.write);
     co_return co_await audited;
   }
-  if (is_stale) co_return read_stale_state(controller, call, route.read);
   if (route.read) co_return route.read(controller, call);
   auto task = route.write(controller, std::move(call));
   co_return co_await task;

@@ -35,6 +35,11 @@ constexpr const char* kEveryAnswer =
 
 http::Response not_ready() { return refusal(421, "this controller is not ready; try another controller"); }
 
+/// As for Slurm's clients: without a quorum, only what describes the cluster is read from the local state.
+bool allows_stale_state(std::string_view path) {
+  return path == "/api/nodes" || path == "/api/reservations" || path.starts_with("/api/v1/federation");
+}
+
 /// Replaces a job's label or a node's name in the path by its placeholder, and returns it.
 std::string take_subject(std::string& path) {
   using Pattern = std::pair<std::string_view, std::string_view>;
@@ -210,24 +215,22 @@ class Api::Routes {
 
   io::Task<http::Response> serve(const Route& route, Asked& asked) {
     if (route.kind != Kind::monitoring && !asked.process.serves) co_return not_ready();
-    if (route.kind == Kind::events) co_return feed_.open(std::move(asked.viewer), std::move(asked.request));
-    bool is_stale = false;
     if (route.kind != Kind::monitoring) {
       using Proxy = ctld::LeaderProxy;
       auto admitting = controller_.leader_proxy().admit(Proxy::Access::read);
       const Proxy::Barrier barrier = co_await admitting;
-      is_stale = barrier == Proxy::Barrier::stale;
+      const bool is_stale = barrier == Proxy::Barrier::stale;
       if (barrier != Proxy::Barrier::current && !is_stale) co_return not_ready();
+      if (is_stale && !allows_stale_state(route.path))
+        co_return refusal(503, "there is no quorum of controllers, so this controller's state may be out of date");
     }
+    if (route.kind == Kind::events) co_return feed_.open(std::move(asked.viewer), std::move(asked.request));
     asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
     if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();
     auto making = route.handle     ? route.handle(controller_, asked)
                   : route.question ? (questions_.*route.question)(asked)
                                    : on_worker(route.kind, route.make, asked);
-    http::Response response = co_await making;
-    if (is_stale && response.status == 404)
-      co_return refusal(503, "not found in this controller's state, which may be out of date: there is no quorum");
-    co_return response;
+    co_return co_await making;
   }
 
   Worker& worker_for(Kind kind) {

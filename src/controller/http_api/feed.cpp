@@ -146,7 +146,8 @@ io::Task<Feed::Piece> Feed::next(std::shared_ptr<Stream> stream) {
     auto pause = io::sleep(controller_.loop, kEventMs);
     co_await pause;
   }
-  if (controller_.leader_proxy().is_withdrawn()) co_return nullptr;  // its state may be stale
+  if (const auto& proxy = controller_.leader_proxy(); proxy.is_withdrawn() || proxy.has_no_quorum())
+    co_return nullptr;  // its state may be stale
   const std::uint64_t now_ms = io::monotonic_us() / 1000;
   Viewer& viewer = stream->viewer;
   const bool has_other_role = stream->is_administrator != controller_.is_administrator(viewer.uid) ||

@@ -63,6 +63,7 @@ class LeaderProxy {
   io::Task<Barrier> admit(Access access);
   void set_service_mode(ServiceMode mode);
   bool is_withdrawn() const { return mode_ == ServiceMode::withdrawn; }
+  bool has_no_quorum() const { return mode_ == ServiceMode::no_quorum; }
   /// While false, a leader that has followers writes no time to the log, so proposals wait.
   void set_clock_checked(bool checked) { is_clock_checked_ = checked; }
   /// Answers another member.

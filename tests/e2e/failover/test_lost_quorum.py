@@ -104,11 +104,13 @@ class LaggingController(SiteTest):
     def test_a_job_that_it_has_not_seen_is_not_called_invalid(self):
         with self.missed_changes():
             job = self.submit("-H")
-        for command in (["squeue", "-j", job], ["scontrol", "show", "job", job],
+        for command in (["squeue", "-j", job], ["squeue", "-j", "1," + job], ["squeue"], ["squeue", "--steps"],
+                        ["squeue", "-uroot"], ["scontrol", "show", "job"], ["scontrol", "show", "job", job],
                         ["scontrol", "write", "batch_script", job, "-"]):
             with self.subTest(command=command):
                 self.assertIn("Unable to contact", login().run(*command).err)
         self.assertIn("no quorum", login().run("flurm", "explain", job).err)
+        self.assertIn("no quorum", login().run("flurm", "explain").err)
 
 
 if __name__ == "__main__":

@@ -250,10 +250,10 @@ class Members(unittest.TestCase):
         # It counts again: with one of the others it is a majority, and has everything.
         kill(self.cluster.pid("ctl1"))
         wait_for(lambda: self.members() == ["ctl2", "ctl3"] and self.status()["leader"], 20, "another leader")
-        kill(self.cluster.pid("ctl2"))
-        self.assertIn("no quorum", self.flurm("rebuild", f"{self.cluster.dir}/state/ctl2", "--dir", self.cluster.dir).stderr)
         for job in jobs:
             self.assertTrue(self.cluster.job(job), job)
+        kill(self.cluster.pid("ctl2"))
+        self.assertIn("no quorum", self.flurm("rebuild", f"{self.cluster.dir}/state/ctl2", "--dir", self.cluster.dir).stderr)
 
     def test_the_last_one_recovers_by_hand(self):
         self.begin(controllers=3)

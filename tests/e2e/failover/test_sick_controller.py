@@ -187,13 +187,14 @@ class Cluster(SiteTest):
             for host in hosts_of("ctl")[1:]:
                 host.start()
 
-    def test_without_any_quorum_reads_are_served(self):
+    def test_without_any_quorum_only_nodes_are_listed(self):
         job = self.submit("-H")
         self.field(job, "T", via=hosts["ctl1"])
         for host in hosts_of("ctl")[1:]:
             host.stop()
             self.addCleanup(host.start)
-        self.assertEqual(self.field(job, "T"), "PENDING")
+        self.run_client("sinfo")
+        self.assertIn("Unable to contact", login().run("squeue", "-j", job).err)
 
     def test_a_request_that_may_have_taken_effect_times_out(self):
         self.lead("ctl2")
