@@ -6,6 +6,8 @@
 #include <random>
 #include <set>
 #include "codec/dump.hpp"
+#include "model/job_size.hpp"
+#include "state/edit.hpp"
 #include "state/world.hpp"
 #include "state_files/files.hpp"
 #include "state_files/plain_files.hpp"
@@ -255,6 +257,22 @@ TEST(Handover, WritesWhatSlurmctldCountsOn) {
   EXPECT_EQ(job.job_resrcs->memory_used, (std::vector<std::uint64_t>{20, 10})) << "in the order of the names";
   EXPECT_TRUE(job.job_resrcs->core_bitmap.test(1) && job.job_resrcs->core_bitmap.test(24));
   EXPECT_EQ(job.steps.at(1).cpu_alloc_values, (std::vector<std::uint16_t>{1, 1}));
+}
+
+TEST(Handover, KeepsListsOfQosAndNodeCounts) {
+  Site before, after;
+  const JobId id = before.submit();
+  model::Job job = before.at(id);
+  auto request = std::make_shared<model::JobRequest>(*job.request);
+  request->qos = "high";
+  request->qos_list = "high,low";
+  request->node_counts = "1,3";
+  request->bitflags = 0;
+  job.request = request;
+  state::put_job(before.state, job);
+  after.adopt(before.files());
+  EXPECT_EQ(after.at(id).request->qos_list.str(), "high,low");
+  EXPECT_EQ(model::listed_node_counts(*after.at(id).request), model::listed_node_counts(*request));
 }
 
 TEST(Handover, NamesWhatWouldBeLost) {

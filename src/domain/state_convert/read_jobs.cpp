@@ -211,9 +211,6 @@ Result<state::AdoptedJob> read_job(Reading& in, const slurm::Job& s, Kin& kin) {
   if (!job.state.pending() && !job.state.has(job_flag::revoked)) {
     FLURM_TRY_VOID(read_run(in, s, out));
   }
-  if (job.state.pending() && s.details->job_size_bitmap.present())
-    in.out.notes.push_back(
-        fmt::format("job {}: only the minimum and maximum of its list of node counts are migrated", s.job_id));
   out.unreported = in.out.protocol >= wire::v24_11 ? !(s.db_flags & db_flag::start_told)
                                                    : job.db_index == 0 || s.job_state & kUpdateAccounting;
   return out;

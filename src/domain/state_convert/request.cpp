@@ -1,5 +1,9 @@
 // state_convert/request.cpp — what a job has asked for.
 #include <fmt/ranges.h>
+#include "base/words.hpp"
+#include "model/job_size.hpp"
+#include "state/format.hpp"
+#include "state/job_features.hpp"
 #include "state_convert/job_fields.hpp"
 
 namespace flurm::handover {
@@ -137,6 +141,31 @@ bool is_whole_node(std::uint8_t whole_node, std::uint16_t protocol) {
   return whole_node & kWholeForJob && whole_node != whole_for_label(protocol);
 }
 
+namespace {
+
+std::string by_priority(const Reading& in, std::string_view qos_names) {
+  std::vector<std::string_view> names;
+  for (const std::string_view name : split_names(qos_names))
+    if (std::ranges::find(names, name) == names.end()) names.push_back(name);
+  std::ranges::stable_sort(names, std::greater(), [&](std::string_view name) {
+    const acct::Qos* qos = in.state.books->find_qos(name);
+    return qos ? qos->priority : 0;
+  });
+  return fmt::format("{}", fmt::join(names, ","));
+}
+
+/// Empty if the counts are a plain range, which the minimum and maximum describe.
+std::string node_count_list(const wire::Bits& allowed) {
+  std::vector<std::uint32_t> counts;
+  for (std::uint32_t count = 1; count < allowed.size(); ++count)
+    if (allowed.test(count)) counts.push_back(count);
+  if (counts.empty() || counts.back() - counts.front() + 1 == counts.size()) return "";
+  const auto list = model::TaskSet::parse(fmt::format("{}", fmt::join(counts, ",")), model::kListedNodeCountMax);
+  return list ? list->text() : "";
+}
+
+}  // namespace
+
 model::JobRequest read_request(Reading& in, const slurm::Job& s) {
   namespace bit = model::job_bit;
   const slurm::Details& d = *s.details;
@@ -148,7 +177,9 @@ model::JobRequest read_request(Reading& in, const slurm::Job& s) {
   if (d.mc) read_multi_core(*d.mc, r);
   if (r.user_name.empty()) r.user_name = s.identity ? s.identity->pw_name : name_of_user(in, r.user_id);
   const acct::Qos* qos = in.state.books->qos.find(s.qos_id);
-  r.qos = qos ? qos->name : d.qos_req;
+  r.qos = qos ? qos->name : d.qos_req.substr(0, d.qos_req.find(','));
+  if (d.qos_req.contains(',') && in.state.format >= state::kHasQosLists) r.qos_list = by_priority(in, d.qos_req);
+  if (in.state.format >= state::kHasNodeCountLists) r.node_counts = node_count_list(d.job_size_bitmap);
   if (!(s.bit_flags & record_bit::magnetic)) r.reservation = s.resv_name;
   if (!s.licenses_allocated.empty()) r.licenses = s.licenses_allocated;
   r.command = fmt::format("{}", fmt::join(d.argv, " "));
@@ -195,7 +226,11 @@ void write_request(const Writing& to, const model::JobRequest& r, slurm::Job& s)
   d.share_res = r.shared == job_shared::none ? 0 : r.shared == job_shared::ok ? 1 : kNoVal8;
   d.whole_node = write_whole_node(r.shared, to.protocol);
   d.resv_req = r.reservation;
-  if (!(r.bitflags & record_bit::default_qos)) d.qos_req = r.qos;
+  if (!(r.bitflags & record_bit::default_qos)) d.qos_req = r.qos_list.empty() ? r.qos : r.qos_list;
+  if (const std::vector<std::uint32_t> counts = model::listed_node_counts(r); !counts.empty()) {
+    d.job_size_bitmap = wire::Bits(std::ranges::max(counts) + 1);
+    for (const std::uint32_t count : counts) d.job_size_bitmap.set(count);
+  }
 }
 
 }  // namespace flurm::handover

@@ -191,7 +191,7 @@ Result<void> check_release(const Writing& to, const model::Job& job) {
     return fail(Errc::not_supported, "job {}: it has a burst buffer, which Slurm cannot take over", job.id.v);
   if (job.allocation && job.allocation->imex_channel != 0 && !job.state.finished())
     return fail(Errc::not_supported, "job {}: it has an IMEX channel, which Slurm cannot take over", job.id.v);
-  if (job.state.pending() && !job.request->node_counts.empty())
+  if (job.state.pending() && !job.request->node_counts.empty() && to.protocol < wire::v23_02)
     return fail(Errc::not_supported, "job {}: it has a list of node counts; set NumNodes with scontrol", job.id.v);
   if (job.state.pending() && job.request->any_of_nodes && to.protocol < wire::v24_11)
     return fail(Errc::not_supported, "job {}: Slurm {} cannot choose among the nodes of --nodelist", job.id.v,
