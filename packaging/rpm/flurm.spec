@@ -148,6 +148,12 @@ rm -f %{block_file %1} \
   echo "/etc/systemd/system/%1.service hides FLURM's alias. Stop that unit, and remove the file." >&2 \
 systemctl daemon-reload 2>/dev/null || :
 
+%post -n flurmctld
+[ "$1" != 1 ] || systemctl enable --now flurm-backup.timer 2>/dev/null || :
+
+%post -n flurmdbd
+[ "$1" != 1 ] || systemctl enable --now flurm-backup.timer 2>/dev/null || :
+
 %posttrans -n flurmctld
 %exit_unless_active flurmctld
 name=$(sed -n 's/^FLURM_NODE_NAME=//p' /etc/flurm/flurm.env 2>/dev/null)

@@ -118,6 +118,7 @@ void cluster_commands(CLI::App& app, int& status) {
   order("remove", "remove a controller", true)->required();
   order("transfer-leadership", "make NAME the leader (default: the most up-to-date follower)", true);
   order("force-election", "elect a new leader", false);
+  order("accept-database", "use the new or restored accounting database that the controllers refuse", false);
   order("reset-time", "move the cluster's time back to the present, after a wrong clock has put it ahead", false);
 
   auto* trace = cluster->add_subcommand("trace", "log all consensus events and messages, regardless of the log level");
@@ -352,11 +353,12 @@ void backup_commands(CLI::App& app, int& status) {
       ->type_name("ID");
   static RotationOptions rotation;
   auto* rotate =
-      backup->add_subcommand("rotate", "back up the state and an SQLite accounting database; delete old backups");
+      backup->add_subcommand("rotate", "back up the state, configuration and accounting; delete old backups");
   rotate->add_option("DIRECTORY", rotation.directory, "directory of the backups")->required();
   rotate->add_option("--keep-days", rotation.keep_days, "delete backups older than this (default: 7)")
       ->type_name("N")
       ->check(CLI::Range(1, 36500));
+  rotate->add_flag("--no-database", rotation.no_database, "omit the accounting database, which you back up yourself");
   rotate->add_option("--dir", rotation.local_dir, "directory of a local cluster")->type_name("DIR");
   rotate->callback([&status] { status = report(backup_rotate(rotation)); });
 }

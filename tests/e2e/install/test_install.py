@@ -61,7 +61,7 @@ touch go
 wait_for '[ -z "$(squeue -h)" ]'
 cat long.out
 
-systemctl enable --now flurm-backup.timer
+systemctl is-enabled flurm-backup.timer
 dpkg --purge flurmctld flurmnd flurmdbd flurm
 [ -z "$(pgrep flurm)" ]
 """ + NO_TIMER
@@ -90,7 +90,7 @@ install_rpms
 daemons=$(systemctl show --value -p MainPID flurmctld flurmnd)
 install_rpms
 wait_for '[ "$(readlink $(printf "/proc/%s/exe " $daemons) | xargs)" = "/usr/sbin/flurmctld /usr/sbin/flurmnd" ]'
-systemctl enable --now flurm-backup.timer
+systemctl is-enabled flurm-backup.timer
 rpm --erase --force-debian flurmctld flurmnd flurmdbd flurm
 wait_for '[ -z "$(pgrep flurm)" ]'
 [ "$(systemctl show --value -p LoadState flurmctld flurmnd flurmdbd | xargs)" = "not-found not-found not-found" ]
