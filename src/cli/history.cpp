@@ -51,6 +51,16 @@ Result<Moment> begin_at(const std::string& dir, std::uint64_t last) {
   return moment;
 }
 
+/// Of the oldest entry that is retained; 0: there is none.
+Result<std::uint64_t> first_index(const std::string& dir) {
+  std::uint64_t first = 0;
+  FLURM_TRY_VOID(replog::read_entries(dir, std::nullopt, [&](std::uint64_t index, std::string_view) -> Result<bool> {
+    first = index;
+    return false;
+  }));
+  return first;
+}
+
 /// Applies the entries after the moment's while `wanted(index, entry)`.
 template <class Wanted>
 Result<void> go_on(const std::string& dir, Moment& moment, Wanted wanted) {
@@ -110,17 +120,21 @@ Result<void> state_at(const HistoryOptions& options) {
     FLURM_TRY(until, parse_time(options.at));
   }
   FLURM_TRY(Moment moment, begin_at(dir, last));
+  const bool has_snapshot = moment.index > 0;
   // A time says nothing about indexes: go back to ever older snapshots until one is early enough.
   while (moment.index > 0 && moment.state.now > until) {
     FLURM_TRY(moment, begin_at(dir, moment.index - 1));
   }
-  bool kept = true;
-  FLURM_TRY_VOID(go_on(dir, moment, [&](std::uint64_t index, const state::Entry& entry) {
-    if (moment.index == 0 && index > 1) kept = false;  // the log begins after that moment
-    return kept && index <= last && entry.now <= until;
-  }));
-  if (!kept)
-    return fail(Errc::einval, "{}: the requested state is older than the retained log; see 'flurm log list'", dir);
+  if (moment.index == 0) {
+    FLURM_TRY(const std::uint64_t first, first_index(dir));
+    if (first > 1 || (first == 0 && has_snapshot))
+      return fail(Errc::einval,
+                  "{}: the requested state is older than the retained log, which a restore also begins anew; see "
+                  "'flurm log list'",
+                  dir);
+  }
+  FLURM_TRY_VOID(go_on(
+      dir, moment, [&](std::uint64_t index, const state::Entry& entry) { return index <= last && entry.now <= until; }));
   if (options.index && moment.index != last)
     return fail(Errc::einval, "{}: --index names a skipped entry, or is beyond the last log entry, {}", dir,
                 moment.index);
@@ -148,12 +162,8 @@ Result<void> replay_log(const HistoryOptions& options) {
   std::size_t next = 0;
   if (!snapshots.empty()) {
     // Where the log reaches back to its beginning, the first snapshot is checked, too.
-    bool whole = false;
-    FLURM_TRY_VOID(replog::read_entries(dir, std::nullopt, [&](std::uint64_t index, std::string_view) -> Result<bool> {
-      whole = index == 1;
-      return false;
-    }));
-    if (!whole) {
+    FLURM_TRY(const std::uint64_t first, first_index(dir));
+    if (first != 1) {
       moment = snapshots[next++];
       print(moment, "snapshot, start of the log");
     }

@@ -139,6 +139,7 @@ std::string local_slurmdbd_conf(const Layout& layout, const Settings& settings, 
       fmt::format("SlurmUser={}", settings.slurm_user),
       fmt::format("PidFile={}/run/flurmdbd.pid", layout.dir),
       "DebugLevel=info",
+      fmt::format("ArchiveDir={}/state", layout.dir),
       "StorageType=accounting_storage/sqlite",
       fmt::format("StorageLoc={}/state/accounting.sqlite", layout.dir),
   };

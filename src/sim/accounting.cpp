@@ -8,6 +8,7 @@
 #include "sim/requester.hpp"
 #include "state/cluster_state.hpp"
 #include "wire/accounting_status.hpp"
+#include "wire/database_identity.hpp"
 #include "wire/msg/dbd_jobs.hpp"
 #include "wire/msg/dbd_messages.hpp"
 #include "wire/msg/persist.hpp"
@@ -17,6 +18,8 @@ namespace flurm::sim {
 namespace {
 
 using enum wire::MsgType;
+
+constexpr std::uint32_t kRootsAssociation = 2;
 
 rpc::Reply persist_rc(std::uint32_t code, std::uint16_t version) {
   return rpc::Reply::of(PERSIST_RC, wire::PersistRc{.rc = code}, version);
@@ -38,9 +41,10 @@ rpc::Reply AccountingDaemon::query_response(wire::MsgType type, std::uint16_t ve
     case DBD_GET_QOS:
       return list(DBD_GOT_QOS, wire::QosList{}, {{.id = 1, .name = "normal"}});
     case DBD_GET_USERS:
-      return list(DBD_GOT_USERS, wire::UserList{}, associations_.users());
+      return list(DBD_GOT_USERS, wire::UserList{}, data_.associations.users());
     case DBD_GET_ASSOCS:
-      return list(DBD_GOT_ASSOCS, wire::AssocList{}, associations_.all());
+      return list(DBD_GOT_ASSOCS, wire::AssocList{},
+                  data_.is_empty ? std::vector<wire::AssocRec>() : data_.associations.all());
     case DBD_GET_CLUSTERS:
       return list(DBD_GOT_CLUSTERS, wire::ClusterList{},
                   {{.control_port = controller_.empty() ? 0U : kControllerPort, .name = "sim"}});
@@ -70,10 +74,31 @@ void AccountingDaemon::start() {
   });
 }
 
+std::string AccountingDaemon::replace_database(const state::ClusterState& state) {
+  const bool is_known =
+      is_flurmdbd_ ? state.database.identity != 0 : state.assoc_usage.find(kRootsAssociation) != nullptr;
+  if (right_data_ || !is_known) return {};
+  kill();
+  right_data_ = data_;
+  if (is_flurmdbd_ && backup_.position < state.database.position && chance(0.5)) {
+    data_ = backup_;
+    return "an older";
+  }
+  data_ = {
+      .identity = data_.identity + 1, .position = number_between(0, 10'000), .is_empty = !is_flurmdbd_ || chance(0.5)};
+  return data_.is_empty ? "an empty" : "a foreign";
+}
+
+void AccountingDaemon::put_database_back() {
+  kill();
+  data_ = std::exchange(right_data_, std::nullopt).value_or(data_);
+}
+
 void AccountingDaemon::change_associations() {
   if (!process_->alive) return;
+  if (!right_data_ && chance(0.3)) backup_ = data_;
   Run& run = runs_.back();
-  run.updates.push_back({++run.last_update, codec::pack(associations_.change(), wire::v24_11)});
+  run.updates.push_back({++run.last_update, codec::pack(data_.associations.change(), wire::v24_11)});
   World::the().as(*process_, [&] { io::spawn(send_updates(run)); });
 }
 
@@ -113,16 +138,28 @@ rpc::Reply AccountingDaemon::status(const rpc::Request& request) {
   return rpc::Reply::of(wire::kAccountingStatus, status, request.version());
 }
 
+rpc::Reply AccountingDaemon::identify(const rpc::Request& request) {
+  const std::string& query = request.as<wire::ClusterCond>().format_list.front();
+  data_.position = std::max<std::uint64_t>(data_.position, std::stoull(query.substr(wire::kDatabaseQuery.size())));
+  return rpc::Reply::of(wire::kDatabaseIdentity, wire::DatabaseIdentity{data_.identity, data_.position},
+                        request.version());
+}
+
 io::Task<rpc::Reply> AccountingDaemon::handle(rpc::Request request) {
+  if (is_flurmdbd_ && request.type() == DBD_GET_CLUSTERS && !request.as<wire::ClusterCond>().format_list.empty())
+    co_return identify(request);
+  if (right_data_ && (request.type() == DBD_REGISTER_CTLD || request.type() == DBD_SEND_MULT_MSG))
+    used_wrong_data_ = true;
   if (request.type() == wire::kAccountingStatus) co_return status(request);
   if (request.type() == DBD_REGISTER_CTLD) {
     controller_ = request.peer;
     const wire::PersistRc accepted{.comment = std::string(is_flurmdbd_ ? wire::kKnowsUnsafeSettings : "")};
     co_return rpc::Reply::of(PERSIST_RC, accepted, request.version());
   }
-  if (request.type() == DBD_CLUSTER_TRES && !std::exchange(knows_cluster_, true))
+  if (request.type() == DBD_CLUSTER_TRES && !std::exchange(data_.knows_cluster, true))
     co_return persist_rc(wire::DbdClusterTres::first_registration, request.version());
   if (request.type() != DBD_SEND_MULT_MSG) co_return query_response(request.type(), request.version());
+  ++data_.position;
   wire::PackedMessageList responses;
   for (const wire::PackedMessage& each : request.as<wire::PackedMessageList>().list) {
     const rpc::Reply reply = record(rpc::open_bare_frame(each.bytes, request.version()).value());
@@ -133,28 +170,36 @@ io::Task<rpc::Reply> AccountingDaemon::handle(rpc::Request request) {
 
 rpc::Reply AccountingDaemon::record(const rpc::Message& message) {
   const auto key = [](const auto& step) { return std::pair(step.step_id.job_id.v, step.step_id.step_id); };
-  if (message.type() == DBD_STEP_START) started_steps_.insert(key(message.as<wire::DbdStepStart>()));
-  if (message.type() == DBD_STEP_COMPLETE) ended_steps_.insert(key(message.as<wire::DbdStepComplete>()));
+  if (message.type() == DBD_STEP_START) data_.started_steps.insert(key(message.as<wire::DbdStepStart>()));
+  if (message.type() == DBD_STEP_COMPLETE) data_.ended_steps.insert(key(message.as<wire::DbdStepComplete>()));
   if (message.type() == DBD_JOB_COMPLETE)
-    ends_.emplace(message.as<wire::DbdJobComplete>().job_id, message.as<wire::DbdJobComplete>().job_state);
+    data_.ends.emplace(message.as<wire::DbdJobComplete>().job_id, message.as<wire::DbdJobComplete>().job_state);
   if (message.type() != DBD_JOB_START) return persist_rc(0, message.version());
   const std::uint32_t job = message.as<wire::DbdJobStart>().job_id;
-  started_.insert(job);
+  data_.started.insert(job);
   return rpc::Reply::of(DBD_ID_RC, wire::DbdIdRc{.job_id = job, .db_index = job}, message.version());
 }
 
 std::string AccountingDaemon::difference(const state::ClusterState& state, const Machine& leader) const {
+  if (used_wrong_data_) return "a controller has used a wrong accounting database";
   if (address_of(controller_) != leader.address) return "the leader is not registered with accounting";
-  if (std::string found = associations_.difference(*state.books); !found.empty()) return found;
-  for (const auto& [job, step] : started_steps_)
-    if (!ended_steps_.contains({job, step})) return fmt::format("step {}.{} never ended in accounting", job, step);
+  if (std::string found = data_.associations.difference(*state.books); !found.empty()) return found;
+  for (const auto& [job, step] : data_.started_steps)
+    if (!data_.ended_steps.contains({job, step})) return fmt::format("step {}.{} never ended in accounting", job, step);
   std::string found;
   state.jobs.for_each([&](std::uint64_t id, const auto& job) {
-    if (!started_.contains(job->id.v) || !ends_.contains({job->id.v, static_cast<std::uint32_t>(job->state.base)}))
+    if (!data_.started.contains(job->id.v) ||
+        !data_.ends.contains({job->id.v, static_cast<std::uint32_t>(job->state.base)}))
       found = fmt::format("accounting lacks job {} in state {}", id, model::job_state_name(job->state));
     return found.empty();
   });
   return found;
+}
+
+std::string check_usage_kept(const state::ClusterState& before, const state::ClusterState& after) {
+  const acct::Usage *was = before.assoc_usage.find(kRootsAssociation), *is = after.assoc_usage.find(kRootsAssociation);
+  const bool is_lost = before.books_version != after.books_version && was && (!is || *is != *was);
+  return is_lost ? "a change of associations has changed root's usage" : "";
 }
 
 }  // namespace flurm::sim

@@ -67,6 +67,7 @@ void Workload::check_entry(const state::ClusterState& state, const state::Entry&
   for (const std::string& violation :
        {check_starts(checked_, state), check_given_back(state, ledger_.given_back), allocations_.check(state, entry)})
     if (!violation.empty()) ledger_.faults.push_back(violation);
+  if (std::string lost = check_usage_kept(checked_, state); !lost.empty()) ledger_.faults.push_back(std::move(lost));
   checked_ = state;
 }
 
@@ -76,6 +77,14 @@ std::string Workload::inject_fault(std::uint64_t for_ms) {
 
 std::string Workload::disturb_accounting(std::uint64_t for_ms) {
   World& world = World::the();
+  if (const std::string kind = chance(0.3) ? accounting_.replace_database(checked_) : ""; !kind.empty()) {
+    accounting_.start();
+    world.at(world.now() + for_ms * kMilli, nullptr, [this] {
+      accounting_.put_database_back();
+      accounting_.start();
+    });
+    return fmt::format("the accounting daemon has {} database for {} ms", kind, for_ms);
+  }
   if (chance(0.4)) {
     accounting_.change_associations();
     accounting_.kill();

@@ -1,6 +1,7 @@
 // What a session does when connections overlap, or the clock was wrong.
 #include "dbd/session_fixture.hpp"
 #include "wire/accounting_status.hpp"
+#include "wire/database_identity.hpp"
 
 namespace flurm::dbd::test {
 namespace {
@@ -39,6 +40,23 @@ TEST_F(Outage, LateRecordsOfAFormerLeaderAreDropped) {
   const auto late = rpc::open_bare_frame(frame(DBD_JOB_START, running(2)), old.version());
   EXPECT_FALSE(old.answer(late.value()).send);
   EXPECT_EQ(job_ids(), "1");
+}
+
+TEST_F(Outage, ADatabaseThatGoesBackUnderTheDaemonTakesNoRecords) {
+  const wire::ClusterCond query{.format_list = {fmt::format("{}5", wire::kDatabaseQuery)}};
+  const auto batch = [&](std::uint32_t id) { return wire::PackedMessageList{{{{frame(DBD_JOB_START, running(id))}}}}; };
+  const auto first = ask<wire::DatabaseIdentity>(DBD_GET_CLUSTERS, query);
+  EXPECT_NE(first.identity, 0U);
+  ok(DBD_SEND_MULT_MSG, batch(1));
+  EXPECT_EQ(ask<wire::DatabaseIdentity>(DBD_GET_CLUSTERS, query).position, 6U);
+  ASSERT_TRUE(storage->write([](store::Writer& writer) -> Result<void> {
+    writer.set_mark("position:c", 5);
+    writer.set_mark("revision", 1);
+    return {};
+  }));
+  EXPECT_FALSE(send(DBD_SEND_MULT_MSG, batch(2)).send);
+  EXPECT_EQ(job_ids(), "1");
+  EXPECT_FALSE(ledger->refresh());
 }
 
 TEST_F(Outage, RollupRecoversFromAClockThatWasAhead) {

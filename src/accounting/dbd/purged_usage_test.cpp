@@ -302,6 +302,35 @@ TEST_F(Purging, WaitsForTheRollupOfLateRecords) {
   EXPECT_EQ(totals(now).at("0 " + stamp(start) + " alloc"), 600U);
 }
 
+TEST_F(Purging, ARequestedRollupKeepsWhatItCannotCompute) {
+  run_until(running(1), start + 600);
+  run_until(running(2), start + 3 * kDay);
+  now = start + 3 * kDay + 600;
+  roll();
+  const Totals before = totals(now);
+  keep_hours(OldRecords::jobs, 1);
+  purge_old();
+  ASSERT_EQ(job_ids(), "2");
+  EXPECT_FALSE(rollup.run(start, now, now, Rollup::Turn::waits));
+  EXPECT_EQ(first_difference(before, totals(now)), "");
+  run_until(running(1), start + 600);  // as if its archive were loaded
+  EXPECT_TRUE(rollup.run(start, now, now, Rollup::Turn::waits));
+  EXPECT_EQ(first_difference(before, totals(now)), "");
+}
+
+TEST_F(Purging, OfSuspensionsAddsNoUsageInARequestedRollup) {
+  ok(DBD_JOB_START, running(1));
+  for (const auto& [state, at] : {std::pair(acct::job_suspended, 100), std::pair(acct::job_running, 500)})
+    ok(DBD_JOB_SUSPEND,
+       wire::DbdJobSuspend{.job_id = 1, .job_state = state, .submit_time = start, .suspend_time = start + at});
+  run_until(running(1), start + 600);
+  roll();
+  keep_hours(OldRecords::suspensions, 1);
+  purge_old();
+  EXPECT_FALSE(rollup.run(start, now, now, Rollup::Turn::waits));
+  EXPECT_EQ(totals(now).at("0 " + stamp(start) + " alloc"), 200U);
+}
+
 TEST_F(Purging, KeepsTheUsageOfAUserWhoIsDeletedLater) {
   wire::DbdJobStart job = running(1);
   job.assoc_id = add_ann();

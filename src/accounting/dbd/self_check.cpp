@@ -50,7 +50,8 @@ io::Task<> SelfCheck::check_munged() {
 io::Task<> SelfCheck::check_database() {
   is_checking_database_ = true;
   auto checking = io::on_slow_worker(loop_, [this]() -> std::string {
-    if (!common_.ledger.refresh()) return "cannot reach its database";
+    if (const Result<void> fresh = common_.ledger.refresh(); !fresh)
+      return fresh.error().code == Errc::outdated ? fresh.error().text : "cannot reach its database";
     if (is_disk_full(common_.store.place())) return "cannot write to its database: the disk is full";
     if (common_.store.last_write_failed() && !common_.store.try_write()) return "cannot write to its database";
     std::ignore = common_.registrations.restore(common_.ledger);  // a failed write is reported by the next check

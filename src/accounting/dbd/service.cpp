@@ -24,6 +24,7 @@
 #include "daemon/signals.hpp"
 #include "daemon/switch_user.hpp"
 #include "dbd/configuration.hpp"
+#include "dbd/database_file.hpp"
 #include "dbd/duties.hpp"
 #include "dbd/failover/failover.hpp"
 #include "dbd/sandbox.hpp"
@@ -109,6 +110,11 @@ daemon::Needs needs_of(const ServiceOptions& options, const conf::SlurmdbdConf& 
   if (place.kind == store::Place::Kind::sqlite)
     needs.folders = {
         {std::filesystem::path(place.path).parent_path().string(), "directory of StorageLoc in slurmdbd.conf"}};
+  const bool archives = conf.archive_events || conf.archive_jobs || conf.archive_resvs || conf.archive_steps ||
+                        conf.archive_suspend || conf.archive_txn || conf.archive_usage ||
+                        conf.archive_job_scripts.value_or(false) || conf.archive_job_environments.value_or(false);
+  if (archives && conf.archive_script.empty() && conf.archive_dir == conf::SlurmdbdConf().archive_dir)
+    needs.folders.push_back({conf.archive_dir, "the default ArchiveDir of slurmdbd.conf", 0700});
   std::ranges::move(daemon::sack_folders(conf.auth_type, conf.auth_info, "slurmdbd"), std::back_inserter(needs.folders));
   return needs;
 }
@@ -191,7 +197,9 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
   if (role != Role::alone) {
     FLURM_TRY(watchdog, Watchdog::start(kLeaseMs));
   }
+  FLURM_TRY_VOID(check_database_file(place_of(conf), needs.log_file));
   FLURM_TRY(const std::unique_ptr<store::Store> store, wait_for_store(place_of(conf)));
+  mark_database_file(place_of(conf), needs.log_file);
   daemon::configure_communication(conf.comm_params);
   users.configure(conf::Config().group_time, daemon::lookup_timeout_ms(conf.message_timeout_s));
   const std::shared_ptr<const auth::Authenticator> authenticator = daemon::make_authenticator(

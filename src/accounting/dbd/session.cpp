@@ -117,6 +117,7 @@ Session::Answer Session::answer(const rpc::Message& request) {
     return rc(Errc::success, fmt::format("{}", fmt::join(common_.settings.now()->unsafe_keys, ",")), request.type());
   if (request.type() == wire::kAccountingStatus && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
     return tell_status(request);
+  if (const auto least = database_query(request); least && actor_.super) return identify_database(*least);
   // What a former leader sent into a broken link can arrive after its successor's newer records. Only flurmctld polls;
   // slurmctld has several connections at a time.
   if (is_polling_ && request.type() != DBD_REGISTER_CTLD &&
@@ -292,10 +293,8 @@ Session::Answer Session::record_all(const rpc::Message& request) {
   std::optional<Answer> answered;
   auto written = common_.settings.now()->conf.track_wckey ? add_named_wckeys(request) : Result<void>();
   if (written)
-    written = common_.store.write([&](store::Writer& writer) -> Result<void> {
-      answered = record_one(request, writer);
-      return {};
-    });
+    written = write_records(request.type() == DBD_SEND_MULT_MSG,
+                            [&](store::Writer& writer) { answered = record_one(request, writer); });
   if (!written && written.error().code == Errc::einval) return record_singly(request, written.error());
   if (!written) {
     // Unanswered, the controller keeps it and sends it again.
@@ -316,6 +315,7 @@ Session::Answer Session::record_singly(const rpc::Message& request, const Error&
     return is_report ? record_all(*report) : rc(Errc::einval, "Invalid RPC", request.type());
   };
   if (request.type() == DBD_SEND_MULT_MSG) {
+    if (!write_records(true, [](store::Writer&) {})) return {.close = true, .send = false};
     wire::PackedMessageList answers;
     for (const wire::PackedMessage& each : request.as<wire::PackedMessageList>().list) {
       Answer answered = record_alone(each.bytes);

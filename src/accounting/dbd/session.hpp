@@ -101,6 +101,13 @@ class Session {
   Result<void> add_wckeys(const std::string& cluster, const std::set<Charged>& missing);
   /// slurmctld does not register when it reconnects.
   void register_implicitly();
+  /// The position that a wire::kDatabaseQuery asks for; none for any other request.
+  static std::optional<std::int64_t> database_query(const rpc::Message& request);
+  Answer identify_database(std::int64_t least);
+  /// Returns the cluster's new position. Errors: outdated, it is behind what this connection has seen.
+  Result<std::int64_t> raise_position(store::Writer& writer, std::int64_t least, std::int64_t step) const;
+  /// One transaction, in which a batch also raises the position.
+  Result<void> write_records(bool is_batch, const std::function<void(store::Writer&)>& work);
   Answer tell_status(const rpc::Message& request);
   Answer register_controller(std::uint16_t dimensions, std::uint32_t flags, std::uint32_t plugin_id_select);
 
@@ -169,6 +176,7 @@ class Session {
   std::string host_;
   std::uint16_t port_;
   Registrations::Id registration_ = 0;
+  std::int64_t position_ = 0;  ///< of the cluster in the database, as last seen
   bool is_polling_ = false;
   std::optional<Draft> draft_;
   std::vector<JobChange> job_changes_;           ///< not committed yet

@@ -86,6 +86,15 @@ TimeS ClosedUsage::infer() {
   return TimeS{std::max({infer_from_jobs(), infer_from_suspensions(), infer_from_events(), reservations})};
 }
 
+std::vector<std::pair<TimeS, TimeS>> ClosedUsage::runs_without_suspensions(TimeS since) {
+  std::vector<std::pair<TimeS, TimeS>> runs;
+  session_.for_each(
+      "SELECT time_start, time_end FROM jobs WHERE cluster = ? AND suspended <> 0 AND (time_end = 0 OR time_end > ?) "
+      "AND NOT EXISTS (SELECT 1 FROM suspensions WHERE suspensions.db_index = jobs.db_index)",
+      {cluster_, since.v}, [&](const Row& row) { runs.emplace_back(TimeS{whole(row[0])}, TimeS{whole(row[1])}); });
+  return runs;
+}
+
 void ClosedUsage::subtract(const acct::JobUse& job, acct::Period period, TimeS first, TimeS last, std::uint32_t tres,
                            std::uint64_t amount) {
   const std::string part =

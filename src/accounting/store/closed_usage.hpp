@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "acct/hour.hpp"
 #include "store/session.hpp"
@@ -25,6 +27,8 @@ class ClosedUsage {
   /// Takes `amount` from the job's association, wckey and cluster in each period that begins in [first, last].
   void subtract(const acct::JobUse& job, acct::Period period, TimeS first, TimeS last, std::uint32_t tres,
                 std::uint64_t amount);
+  /// Start and end (0: none) of the jobs that ran after `since` and whose suspensions were purged. Reads all jobs.
+  std::vector<std::pair<TimeS, TimeS>> runs_without_suspensions(TimeS since);
 
  private:
   std::string key() const;

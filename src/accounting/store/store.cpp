@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 
 #include <future>
+#include <limits>
+#include <random>
 
 #include "base/external_service.hpp"
 #include "base/log.hpp"
@@ -175,6 +177,12 @@ Result<Loaded> Store::load(const acct::Books& founding) {
       session.execute("INSERT INTO meta (name, value) VALUES ('revision', 1)");
       save_books(session, {}, founding);
     }
+    std::int64_t identity = session.number("SELECT value FROM meta WHERE name = 'identity'");
+    if (identity == 0) {
+      std::random_device source;
+      identity = std::uniform_int_distribution<std::int64_t>(1, std::numeric_limits<std::int64_t>::max())(source);
+      session.execute("INSERT INTO meta (name, value) VALUES ('identity', ?)", {identity});
+    }
     auto books = std::make_shared<acct::Books>();
     load_table(session, "clusters", books->clusters, &acct::Cluster::name);
     load_table(session, "accounts", books->accounts, &acct::Account::name);
@@ -190,7 +198,7 @@ Result<Loaded> Store::load(const acct::Books& founding) {
       (*books).*each.member =
           static_cast<std::uint32_t>(session.number("SELECT value FROM meta WHERE name = ?", {std::string(each.name)}));
     return Loaded{std::move(books),
-                  static_cast<std::uint64_t>(session.number("SELECT value FROM meta WHERE name = 'revision'"))};
+                  static_cast<std::uint64_t>(session.number("SELECT value FROM meta WHERE name = 'revision'")), identity};
   });
 }
 

@@ -32,6 +32,7 @@ namespace flurm::store {
 struct Loaded {
   std::shared_ptr<const acct::Books> books;
   std::uint64_t revision = 0;
+  std::int64_t identity = 0;  ///< random, and given at the first load; never 0
 };
 
 /// Which jobs; empty lists and unset numbers ask for all. What SQL finds fast; the rest is for the caller to sift.
@@ -96,7 +97,8 @@ class Reader {
   bool has_jobs_of_qos(std::uint32_t qos_id);
   std::vector<acct::Job> running_jobs(const std::string& cluster, std::span<const std::uint32_t> assoc_ids);
 
-  /// A number under a name, of the database as a whole; 0: none. Those of the store itself: last_job, last_transaction.
+  /// A number under a name, of the database as a whole; 0: none. Those of the store itself: last_job, last_transaction,
+  /// identity.
   std::int64_t mark(const std::string& name);
   /// All whose names begin so.
   std::map<std::string, std::int64_t> marks(const std::string& prefix);

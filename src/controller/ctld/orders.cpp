@@ -7,6 +7,7 @@
 #include "conf/other_conf.hpp"
 #include "ctld/node_probe.hpp"
 #include "io/worker.hpp"
+#include "leader/database_guard.hpp"
 #include "replicated_log/backup.hpp"
 
 namespace flurm::ctld {
@@ -87,6 +88,15 @@ io::Task<http::Response> reset_time(Core& core) {
   co_return control_done(fmt::format("the cluster's time was moved back by {} s", ahead_s));
 }
 
+io::Task<http::Response> accept_database(Core& core) {
+  if (!core.replicated_log().leads())
+    co_return control_failed(kMisdirected, "this controller is not the leader, which connects to accounting");
+  auto accepting = core.controller().leader.database().accept();
+  const Result<void> accepted = co_await accepting;
+  co_return accepted ? control_done("the controllers now use this database and its associations")
+                     : control_failed(accepted.error());
+}
+
 io::Task<http::Response> set_trace(bool on) {
   trace_consensus(on);
   co_return control_done(on ? "logging all consensus events" : "consensus events follow the log level");
@@ -100,6 +110,7 @@ bool changes_cluster(std::string_view path) {
 
 void add_orders(Control& control, Core& core) {
   control.on("/api/cluster/reset-time", [&core](std::uint32_t, const Arguments&) { return reset_time(core); });
+  control.on("/api/cluster/accept-database", [&core](std::uint32_t, const Arguments&) { return accept_database(core); });
   control.on_audited("/api/drain", [&core](Audit audit, Arguments arguments) -> io::Task<http::Response> {
     std::string reason = arguments.text("reason");
     if (reason.size() > kReasonMax)

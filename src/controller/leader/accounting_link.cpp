@@ -113,6 +113,8 @@ io::Task<> AccountingLink::keep() {
     database.clear();
     if (!opened && opened.error().code == Errc::db_connection)
       database.set({"the accounting daemon cannot reach its database"});
+    const bool is_refused = !opened && opened.error().code == Errc::outdated;
+    if (is_refused) unreachable.clear();
     if (opened) {
       log(Level::info, "accounting.connected",
           {{"to", at_.text()}, {"protocol", wire::release_name(client_->version())}});
@@ -129,7 +131,10 @@ io::Task<> AccountingLink::keep() {
     }
     if (told != opened.error().text) {
       told = opened.error().text;
-      log(Level::error, "accounting.unreachable", {{"error", told}});
+      if (is_refused)
+        log(Level::error, "accounting.database_refused", {{"error", told}});
+      else
+        log(Level::error, "accounting.unreachable", {{"error", told}});
     }
     auto pause = pauses_.rest(++failures <= kShortPauses ? kShortPauseMs : kLongPauseMs);
     co_await pause;
@@ -149,7 +154,8 @@ io::Task<Result<void>> AccountingLink::open_any(std::uint64_t handshake_ms) {
       first_host_ = index;
       co_return tried;
     }
-    if (i == 0 || opened.error().code != Errc::db_connection) opened = std::move(tried);
+    if (i == 0 || (opened.error().code != Errc::db_connection && opened.error().code != Errc::outdated))
+      opened = std::move(tried);
   }
   co_return opened;
 }
@@ -249,6 +255,12 @@ io::Task<Result<void>> AccountingLink::look_up_cluster() {
 /// Tells who we are, and lets the listeners speak.
 io::Task<Result<void>> AccountingLink::greet() {
   const std::uint64_t epoch = leadership_epoch_;
+  if (check_) {
+    auto checking = check_();
+    Result<void> checked = co_await checking;
+    if (epoch != leadership_epoch_) co_return fail(Errc::closed);
+    if (!checked) co_return checked;
+  }
   auto introducing = guest_ ? look_up_cluster() : register_controller();
   Result<void> introduced = co_await introducing;
   if (!introduced) co_return introduced;

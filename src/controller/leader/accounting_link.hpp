@@ -29,6 +29,8 @@ class AccountingLink {
   void configure(const conf::Config& config);
   /// slurm.conf names an accounting daemon.
   bool configured() const { return !hosts_.empty(); }
+  /// Called first, before this controller registers. One. The error `outdated` says that it refuses the database.
+  void on_opened(Listener check) { check_ = std::move(check); }
   /// Called in the order in which they were added. Before start().
   void on_connected(Listener listener) { listeners_.push_back(std::move(listener)); }
 
@@ -80,6 +82,7 @@ class AccountingLink {
   void close();
 
   io::Loop& loop_;
+  Listener check_;
   std::vector<Listener> listeners_;
   std::function<void()> ready_;
   std::vector<rpc::Address> hosts_;                  // in the order of preference

@@ -55,6 +55,7 @@ io::Task<> AccountingMonitor::check() {
   if (!status->cluster_exists) co_return;  // registering would add it, and `sacctmgr add cluster` would then fail
   if (!status->is_registered) {
     log(Level::warn, "accounting.registration_lost");
+    guard_.expect_changes();
     link_.reconnect();
     co_return;
   }

@@ -8,6 +8,7 @@
 
 #include "base/health.hpp"
 #include "leader/books_loader.hpp"
+#include "leader/database_guard.hpp"
 #include "wire/accounting_status.hpp"
 
 namespace flurm::ctld {
@@ -17,8 +18,8 @@ namespace flurm::ctld {
 class AccountingMonitor {
  public:
   /// All must outlive it.
-  AccountingMonitor(ControllerContext& context, AccountingLink& link, BooksLoader& loader)
-      : context_(context), link_(link), loader_(loader) {}
+  AccountingMonitor(ControllerContext& context, AccountingLink& link, BooksLoader& loader, DatabaseGuard& guard)
+      : context_(context), link_(link), loader_(loader), guard_(guard) {}
 
   /// After the link has started.
   void start();
@@ -44,6 +45,7 @@ class AccountingMonitor {
   ControllerContext& context_;
   AccountingLink& link_;
   BooksLoader& loader_;
+  DatabaseGuard& guard_;
   Connection connection_;
   std::uint64_t leadership_epoch_ = 0;  // counts stops
   health::Condition deleted_, out_of_step_;

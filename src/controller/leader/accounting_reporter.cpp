@@ -105,8 +105,8 @@ std::string AccountingReporter::words_of(const state::ClusterState& state, const
   return codec::pack(out, version);
 }
 
-AccountingReporter::AccountingReporter(ControllerContext& context, AccountingLink& link)
-    : context_(context), link_(link) {
+AccountingReporter::AccountingReporter(ControllerContext& context, AccountingLink& link, DatabaseGuard& guard)
+    : context_(context), link_(link), guard_(guard) {
   link_.on_connected([this] { return greet(); });
   link_.on_ready([this] { look(); });
 }
@@ -149,6 +149,7 @@ void AccountingReporter::look() {
 io::Task<Result<void>> AccountingReporter::greet() {
   db_index_.clear();
   told_.clear();
+  tres_ = {};  // another database has other IDs
   auto learning = learn_tres();
   Result<void> learned = co_await learning;
   if (!learned) co_return learned;
@@ -295,7 +296,7 @@ io::Task<> AccountingReporter::send() {
 }
 
 io::Task<Result<void>> AccountingReporter::send_batch() {
-  const std::uint64_t epoch = leadership_epoch_;
+  const std::uint64_t epoch = leadership_epoch_, connection = link_.connection_number();
   const auto state = context_.replica.snapshot();
   Batch batch = next(*state);
   const std::uint64_t last_number = batch.reports.empty() ? 0 : batch.reports.back()->number;
@@ -323,7 +324,10 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
     return words_of(*state, batch, tres, *nodes, *config, version);
   });
   std::string words = co_await packing;
-  if (epoch != leadership_epoch_) co_return fail(Errc::closed);
+  // A new connection may be to a database that has not been checked yet.
+  if (epoch != leadership_epoch_ || !link_.connected() || connection != link_.connection_number())
+    co_return fail(Errc::closed);
+  const std::uint64_t position = guard_.position_after_batch();
   auto sending = link_.ask_packed(MsgType::DBD_SEND_MULT_MSG, std::move(words));
   const Result<rpc::Response> answer = co_await sending;
   if (!answer) co_return fail(answer.error());
@@ -333,6 +337,7 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
     co_return rc ? fail(Errc::error, "batch of {} accounting records failed: {}", batch.reports.size(), rc->comment)
                  : fail(rc.error());
   }
+  guard_.note_position(position);
   const auto& answers = answer->as<wire::PackedMessageList>().list;
   std::uint64_t taken = 0;  // up to this report
   Result<void> done;
@@ -356,7 +361,7 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
     if (report.kind == Report::Kind::job_end) db_index_.erase(run_of(*report.job));
   }
   if (taken != 0) {
-    auto proposal = context_.replica.propose(state::ForgetReports{.up_to = taken});
+    auto proposal = context_.replica.propose(state::ForgetReports{.up_to = taken, .database_position = position});
     const Result<state::Reply> reply = co_await proposal;
     if (!reply) co_return fail(reply.error());
   }

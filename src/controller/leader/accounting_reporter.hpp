@@ -9,6 +9,7 @@
 #include "base/health.hpp"
 #include "leader/accounting_link.hpp"
 #include "leader/controller_context.hpp"
+#include "leader/database_guard.hpp"
 #include "leader/pauses.hpp"
 #include "state/priority.hpp"
 #include "translate/accounting_records.hpp"
@@ -20,7 +21,7 @@ namespace flurm::ctld {
 class AccountingReporter {
  public:
   /// All must outlive it. Adds its listener to `link`: call before that of anybody who wants the numbers of TRES.
-  AccountingReporter(ControllerContext& context, AccountingLink& link);
+  AccountingReporter(ControllerContext& context, AccountingLink& link, DatabaseGuard& guard);
 
   /// This controller leads now.
   void start();
@@ -47,6 +48,7 @@ class AccountingReporter {
 
   ControllerContext& context_;
   AccountingLink& link_;
+  DatabaseGuard& guard_;
   TresIds tres_;
   std::shared_ptr<const HostSet> nodes_;   // as they were told
   std::string told_;                       // nodes and TRES

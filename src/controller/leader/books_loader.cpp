@@ -178,7 +178,7 @@ io::Task<Result<void>> BooksLoader::load(bool is_repair) {
       return codec::pack(fresh, before->format) == codec::pack(*before->books, before->format);
     });
     const bool same = co_await comparing;
-    if (same && before->books_version != 0) co_return Result<void>();
+    if (same && before->books_version != 0 && !before->database.is_replacement) co_return Result<void>();
     const std::size_t assocs = books->assocs().size();
     state::PutBooks command{.whole = true, .records = std::move(*books)};
     if (is_repair) {

@@ -10,6 +10,7 @@
 #include "leader/books_loader.hpp"
 #include "leader/buffer_keeper.hpp"
 #include "leader/client_watch.hpp"
+#include "leader/database_guard.hpp"
 #include "leader/effects.hpp"
 #include "leader/federation_manager.hpp"
 #include "leader/idle_gpu_watch.hpp"
@@ -26,10 +27,11 @@ struct Leader::Parts {
   Parts(ControllerContext& the_context, rpc::Client& client, Delivery& delivery)
       : context(the_context),
         accounting(context.loop, context.authenticator),
+        database(context, accounting),
         reservations(context),
         scheduler(context, reservations),
         books_loader(context, accounting, scheduler),
-        accounting_monitor(context, accounting, books_loader),
+        accounting_monitor(context, accounting, books_loader, database),
         federation(context, accounting, scheduler),
         timer(context, scheduler, reservations),
         client_watch(context, client, delivery, scheduler),
@@ -40,7 +42,7 @@ struct Leader::Parts {
         monitor(context, delivery, scheduler),
         power(context, scheduler),
         buffers(context, scheduler),
-        reporter(context, accounting) {
+        reporter(context, accounting, database) {
     accounting.on_connected([this] { return finish_restore(); });
   }
 
@@ -54,6 +56,7 @@ struct Leader::Parts {
 
   ControllerContext& context;
   AccountingLink accounting;
+  DatabaseGuard database;
   ReservationKeeper reservations;
   Scheduler scheduler;
   BooksLoader books_loader;
@@ -88,6 +91,7 @@ void Leader::start() {
   parts_->idle_gpu_watch.start();
   parts_->node_health_watch.start();
   parts_->scheduler.start();
+  parts_->database.start();
   parts_->reporter.start();
   parts_->accounting.start(parts_->context.replica.snapshot()->migration.beside_slurm());
   parts_->books_loader.start();
@@ -99,6 +103,7 @@ void Leader::start() {
 void Leader::stop() {
   parts_->federation.stop();
   parts_->accounting.stop();
+  parts_->database.stop();
   parts_->books_loader.stop();
   parts_->accounting_monitor.stop();
   parts_->reporter.stop();
@@ -120,6 +125,7 @@ void Leader::look() {
   parts_->federation.look();
   parts_->buffers.look();
   parts_->reporter.look();
+  parts_->database.look();
 }
 
 void Leader::elected(std::int64_t outage_s) { parts_->timer.elected(outage_s); }
@@ -133,6 +139,7 @@ void Leader::tell_all_nodes(wire::MsgType type, const std::function<std::string(
   parts_->monitor.tell_all(type, pack);
 }
 AccountingLink& Leader::accounting() const { return parts_->accounting; }
+DatabaseGuard& Leader::database() { return parts_->database; }
 FederationManager& Leader::federation() { return parts_->federation; }
 
 }  // namespace flurm::ctld

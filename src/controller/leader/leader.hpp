@@ -11,6 +11,7 @@
 namespace flurm::ctld {
 
 class AccountingLink;
+class DatabaseGuard;
 class FederationManager;
 
 /// Loop thread only.
@@ -46,6 +47,7 @@ class Leader {
   /// Returns when those requests have been answered or have failed, or at the deadline.
   io::Task<> wait_for_nodes(io::Deadline deadline);
   AccountingLink& accounting() const;
+  DatabaseGuard& database();
   FederationManager& federation();
 
  private:

@@ -11,6 +11,8 @@
 #include "io/await.hpp"
 #include "io/clock.hpp"
 #include "state/restore.hpp"
+#include "state/usage.hpp"
+#include "translate/calendar.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
@@ -101,6 +103,15 @@ std::set<std::pair<JobId, TimeS>> live_records(const state::ClusterState& state)
   return live;
 }
 
+std::vector<state::RecordedUsage> usage_list(const PersistentMap<acct::Usage>& sums) {
+  std::vector<state::RecordedUsage> list;
+  sums.for_each([&](std::uint64_t id, const auto& usage) {
+    list.push_back({static_cast<std::uint32_t>(id), *usage});
+    return true;
+  });
+  return list;
+}
+
 class RestoreReconciler {
  public:
   RestoreReconciler(ControllerContext& context, AccountingLink& link) : context_(context), link_(link) {}
@@ -109,7 +120,8 @@ class RestoreReconciler {
     FLURM_AWAIT_VOID(skip_issued_ids());
     FLURM_AWAIT_VOID(follow_records());
     FLURM_AWAIT_VOID(close_lost_records());
-    state::LaterHistory last{.completes = true};
+    FLURM_AWAIT(state::LaterHistory last, sum_up_usage());
+    last.completes = true;
     FLURM_AWAIT_VOID(commit(std::move(last)));
     log(Level::info, "restore.reconciled", {{"ended", ended_}, {"lost", lost_}});
     co_return Result<void>();
@@ -197,6 +209,30 @@ class RestoreReconciler {
       }
     }
     co_return Result<void>();
+  }
+
+  /// Of the runs that have ended since the backup. The state counts those that continue.
+  io::Task<Result<state::LaterHistory>> sum_up_usage() {
+    const auto state = context_.replica.snapshot();
+    const TimeS now = io::now();
+    const TimeS since =
+        std::max(state->restored.backup_time, last_usage_reset(*context_.config, context_.boot_time, now, kLocalZone));
+    state::UsageSums sums;
+    for (TimeS day = since; day <= now && state->settings.multifactor; day = day + kQueryPeriodS) {
+      FLURM_AWAIT(const JobRecords records, query(wire::JobCond::no_steps, {}, day));
+      for (const wire::JobRec& record : records) {
+        if (!record.start || record.end <= day || record.end > day + kQueryPeriodS) continue;
+        state::count_past_run(*state,
+                              {.assoc = record.associd,
+                               .qos = record.qosid,
+                               .partition = record.partition,
+                               .tres = acct::parse_tres(record.tres_alloc_str),
+                               .start = std::max(record.start, since),
+                               .end = record.end},
+                              now, sums);
+      }
+    }
+    co_return state::LaterHistory{.assoc_usage = usage_list(sums.assocs), .qos_usage = usage_list(sums.qos)};
   }
 
   io::Task<Result<void>> close_record(const wire::JobRec& job) {

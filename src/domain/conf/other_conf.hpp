@@ -150,7 +150,7 @@ Result<TopologyConf> parse_topology_conf(std::string_view text, const std::strin
 /// name of a database.
 struct SlurmdbdConf {
   bool all_resources_absolute = false;
-  std::string archive_dir = "/tmp", archive_script;
+  std::string archive_dir = "/var/lib/flurm/archive", archive_script;
   bool archive_events = false, archive_jobs = false, archive_resvs = false, archive_steps = false;
   bool archive_suspend = false, archive_txn = false, archive_usage = false;
   std::string auth_type = "auth/munge", auth_alt_types, auth_alt_parameters;

@@ -2,6 +2,7 @@
 #include "model/step.hpp"
 
 #include "codec/archive.hpp"
+#include "model/format.hpp"
 
 namespace flurm::model {
 void fields(codec::Archive& ar, StepRequest& r) {
@@ -98,6 +99,7 @@ void fields(codec::Archive& ar, Step& s) {
   ar("ended", s.ended);
   ar("killed_by", s.killed_by);
   usage_field(ar, s.usage);
+  ar("end_time", s.end_time, codec::since(kSafeDefaults));
 }
 
 }  // namespace flurm::model

@@ -118,6 +118,7 @@ struct Step {
   std::vector<std::uint32_t> ended;   // ranks of nodes where it is over, sorted
   std::uint32_t killed_by = kNoVal32; // user id
   std::shared_ptr<const StepUsage> usage;  // of the nodes where it is over; only kept for accounting
+  TimeS end_time{};                   // the latest among those nodes; 0: unknown
 
   /// Its own time limit has run out at `now`.
   bool time_over(TimeS now) const {

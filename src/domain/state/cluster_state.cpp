@@ -250,6 +250,8 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("user_failures", Table<model::UserFailures>{s.user_failures, failing}, codec::since(model::kJudgesNodes));
   ar("node_checks_since", s.node_checks_since, codec::since(model::kJudgesNodes));
   ar("goodput", s.goodput, codec::since(model::kJudgesNodes));
+  ar("database", s.database, codec::since(model::kSafeDefaults));
+  ar("orphaned_usage", s.orphaned_usage, codec::since(model::kSafeDefaults));
 }
 
 std::string ClusterState::licenses() const {

@@ -29,6 +29,7 @@
 #include "state/array_progress.hpp"
 #include "state/attempts.hpp"
 #include "state/audit/trail.hpp"
+#include "state/database.hpp"
 #include "state/dependency_watch.hpp"
 #include "state/effect.hpp"
 #include "state/goodput.hpp"
@@ -124,6 +125,8 @@ struct ClusterState {
   PersistentMap<acct::Usage> qos_usage;      // by id of the QOS
   TimeS usage_counted;                       // until when running jobs have been counted in, and all of it has faded
   TimeS usage_reset;                         // when it began anew (PriorityUsageResetPeriod)
+  Database database;
+  std::vector<OrphanedUsage> orphaned_usage;
 
   /// Beside slurmctld: the part of that usage which FLURM's own jobs caused.
   PersistentMap<acct::Usage> own_assoc_usage, own_qos_usage;

@@ -203,6 +203,7 @@ void fields(codec::Archive& ar, EndBatch& c) {
   ar("slurm_rc", c.slurm_rc);
   if (ar.version() < kOldestFormat) return;
   ar("usage", codec::present_bool(c.usage));
+  ar("ended_at", c.ended_at, codec::since(model::kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, NodeCleaned& c) {
@@ -404,6 +405,7 @@ void fields(codec::Archive& ar, EndStep& c) {
   ar("range_last", c.range_last);
   ar("wait_status", c.wait_status);
   ar("usage", codec::present_bool(c.usage));
+  ar("ended_at", c.ended_at, codec::since(model::kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, SignalStep& c) {
@@ -444,7 +446,11 @@ void fields(codec::Archive& ar, ClearTriggers& c) {
   ar("user_id", c.user_id);
 }
 
-void fields(codec::Archive& ar, ForgetReports& c) { ar("up_to", c.up_to); }
+void fields(codec::Archive& ar, ForgetReports& c) {
+  ar("up_to", c.up_to);
+  ar("database_position", c.database_position, codec::since(model::kSafeDefaults));
+}
+void fields(codec::Archive& ar, SetDatabase& c) { ar("database", c.database); }
 void fields(codec::Archive& ar, ReportAll& c) { ar("nodes_only", c.nodes_only); }
 void fields(codec::Archive& ar, NoteEvent& c) { ar("event", c.event); }
 

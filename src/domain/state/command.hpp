@@ -22,6 +22,7 @@
 #include "model/step.hpp"
 #include "model/trigger.hpp"
 #include "state/audit/trail.hpp"
+#include "state/database.hpp"
 #include "state/migration.hpp"
 #include "state/session.hpp"
 #include "state/sign_ins.hpp"
@@ -153,6 +154,7 @@ struct EndBatch {
   std::uint32_t wait_status = 0;
   Errc slurm_rc = Errc::success;
   std::optional<model::StepUsage> usage{};
+  TimeS ended_at{};  // of a report that comes late; 0: now
 };
 
 /// A node has nothing of the job any more; its epilog ended with `epilog_rc`.
@@ -322,6 +324,7 @@ struct EndStep {
   std::uint32_t range_first = 0, range_last = 0;
   std::uint32_t wait_status = 0;          // the worst of those nodes
   std::optional<model::StepUsage> usage{};
+  TimeS ended_at{};                       // as in EndBatch
 };
 
 struct SignalStep {
@@ -434,6 +437,11 @@ struct SetDampening {
 /// The accounting daemon has the reports up to this one.
 struct ForgetReports {
   std::uint64_t up_to = 0;
+  std::uint64_t database_position = 0;  // Database::position with them
+};
+/// The leader has checked the accounting database, or an administrator has accepted it.
+struct SetDatabase {
+  Database database;
 };
 /// It knows nothing of the cluster, or not of its nodes: all that goes on is reported as if it began.
 struct ReportAll {
@@ -622,7 +630,8 @@ using CommandKinds =
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
-                 RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled, ActOnNodes, IdleGpusJudged>;
+                 RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled, ActOnNodes, IdleGpusJudged,
+                 SetDatabase>;
 
 namespace detail {
 

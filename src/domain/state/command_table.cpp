@@ -88,6 +88,7 @@ constexpr std::array kCommandTable = {
     declare<JobStalled>("JobStalled", model::kRecoversJobs),
     declare<ActOnNodes>("ActOnNodes", model::kJudgesNodes),
     declare<IdleGpusJudged>("IdleGpusJudged", model::kJudgesNodes),
+    declare<SetDatabase>("SetDatabase", model::kSafeDefaults),
 };
 
 consteval bool declares_every_command() {

@@ -82,6 +82,7 @@ constexpr std::string_view kGoldenCommands = R"(
 69 JobStalled 20
 70 ActOnNodes 21
 71 IdleGpusJudged 21
+72 SetDatabase 22
 )";
 
 struct ReleasedCommands {

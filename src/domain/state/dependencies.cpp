@@ -48,6 +48,26 @@ const Job* record_of(const ClusterState& state, const Dependency& dependency) {
              : state.array_task(dependency.job, dependency.task);
 }
 
+bool depends_on_result(const Dependency& dependency) {
+  using enum Dependency::Type;
+  return dependency.type == after_ok || dependency.type == after_not_ok || dependency.type == after_correspond;
+}
+
+/// How a purged job ended, from its last attempt. That of an array's last task says nothing about the array.
+Progress progress_of_purged(const ClusterState& state, const Dependency& dependency) {
+  if (state.format < model::kSafeDefaults || dependency.task != kNoVal32) return {};
+  const std::vector<const model::Attempt*> attempts = state.attempts.of_job(dependency.job);
+  if (attempts.empty() || attempts.back()->array_job == dependency.job) return {};
+  return {.known = true, .ended = true, .finished = true, .good = attempts.back()->outcome == model::Outcome::success};
+}
+
+Progress progress_of_target(const ClusterState& state, const Dependency& dependency) {
+  if (dependency.task == kInfinite32) return progress_of_array(state, dependency.job);
+  if (dependency.task != kNoVal32) return progress_of_task(state, dependency.job, dependency.task);
+  if (const Job* job = state.job(dependency.job)) return progress_of(*job);
+  return depends_on_result(dependency) ? progress_of_purged(state, dependency) : Progress{};
+}
+
 Dependency::State test(const ClusterState& state, const Job& self, const Dependency& dependency) {
   using State = Dependency::State;
   if (awaits_sibling(state, self, dependency)) return State::unfulfilled;
@@ -55,10 +75,7 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
     return ahead_of_singleton(state, self) ? State::unfulfilled : State::fulfilled;
   if (is_slurms(state, dependency.job)) return State::unfulfilled;  // until SettleDependencies
   const Job* job = record_of(state, dependency);
-  Progress is = dependency.task == kInfinite32 ? progress_of_array(state, dependency.job)
-                : dependency.task != kNoVal32  ? progress_of_task(state, dependency.job, dependency.task)
-                : job                          ? progress_of(*job)
-                                               : Progress{};
+  Progress is = progress_of_target(state, dependency);
   if (!is.known) return State::fulfilled;  // forgotten, or never was
   const auto has_flag = [&](std::uint32_t flag) {
     return state.format >= kDependsOnStateFlags && dependency.task != kInfinite32 && job && job->state.has(flag);
@@ -276,11 +293,14 @@ void bind_dependencies(const ClusterState& state, std::vector<Dependency>& depen
 
 Result<void> check_targets_known(const ClusterState& state, const model::JobRequest& request,
                                  const std::vector<Dependency>& dependencies) {
-  if (state.format < kKeepsTaskResults || !model::follows(request, model::ClientRule::dependency_must_exist)) return {};
+  const bool needs_record =
+      state.format >= kKeepsTaskResults && model::follows(request, model::ClientRule::dependency_must_exist);
   for (const Dependency& each : dependencies) {
-    if (each.type != Dependency::Type::after_ok && each.type != Dependency::Type::after_not_ok) continue;
+    if (!depends_on_result(each)) continue;
     if (is_slurms(state, each.job) || state.federation.sibling(model::origin_of(each.job))) continue;
-    if (!(each.task == kInfinite32 ? state.first_of_array(each.job) : record_of(state, each)))
+    if (state.format >= model::kSafeDefaults && !progress_of_target(state, each).known) return fail(Errc::dependency);
+    if (needs_record && each.type != Dependency::Type::after_correspond &&
+        !(each.task == kInfinite32 ? state.first_of_array(each.job) : record_of(state, each)))
       return fail(Errc::dependency);
   }
   return {};

@@ -149,7 +149,10 @@ void put_job(ClusterState& state, Job job) {
   if (job.array && job.array->task != kNoVal32)
     state.array_tasks.set(task_key(job.array->array_job, job.array->task), std::make_shared<const JobId>(id));
   if (job.state.finished() && !was_finished) {
-    state.finished.set(state.next_finished++, std::make_shared<const Finished>(Finished{id, job.end_time}));
+    // Those who poll for a job must have MinJobAge to see its end, also if that was reported late.
+    const bool counts_from_now = state.format >= model::kSafeDefaults && old && old->state.completing();
+    const TimeS since = counts_from_now ? std::max(job.end_time, state.now) : job.end_time;
+    state.finished.set(state.next_finished++, std::make_shared<const Finished>(Finished{id, since}));
     note_finished(state, job);
   }
   if (old && old->state.ended() && !job.state.ended()) release_awaited_jobs(state, *old);
@@ -530,9 +533,10 @@ void end_run(Job& job, TimeS now) {
 }
 
 void end_one(ClusterState& state, JobId id, JobBase base, model::JobReason reason, Effect::End end,
-             std::uint32_t extra_flags) {
+             std::uint32_t extra_flags, TimeS ended_at = {}) {
+  if (ended_at) take_back_usage(state, *state.job(id), ended_at, state.usage_counted);
   edit_job(state, id, [&](Job& job) {
-    end_run(job, state.now);
+    end_run(job, ended_at ? ended_at : state.now);
     job.state = {base, job_flag::completing | extra_flags};
     job.reason = reason;
     job.state_desc.clear();
@@ -546,10 +550,10 @@ void end_one(ClusterState& state, JobId id, JobBase base, model::JobReason reaso
 }  // namespace
 
 void end_running(ClusterState& state, JobId id, JobBase base, model::JobReason reason, Effect::End end,
-                 std::uint32_t extra_flags) {
+                 std::uint32_t extra_flags, TimeS ended_at) {
   const std::uint32_t status = state.job(id)->exit_code, who = state.job(id)->cancelled_by;
   const bool ends_all = base == JobBase::node_fail || has_configuring_component(state, id);
-  end_one(state, id, base, reason, end, extra_flags);
+  end_one(state, id, base, reason, end, extra_flags, ended_at);
   const Job& job = *state.job(id);
   if (!job.het || (job.het->offset != 0 && !ends_all)) return;
   for (JobId each : components_of(state, id)) {
@@ -559,25 +563,25 @@ void end_running(ClusterState& state, JobId id, JobBase base, model::JobReason r
       changed.exit_code = status;
       changed.cancelled_by = who;
     });
-    end_one(state, each, base, reason, end, extra_flags);
+    end_one(state, each, base, reason, end, extra_flags, ended_at);
   }
 }
 
-void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status) {
+void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status, TimeS ended_at) {
   using model::JobReason;
   if (state.format >= kPreemptsInGraceTime && state.job(id)->preempt_time) return end_preempted(state, id);
   edit_job(state, id, [&](Job& job) { job.exit_code = wait_status; });
   const bool out_of_memory = (wait_status & 0x7f) == (kSigOom & 0x7f) && (wait_status & 0xff) != 0;
   if (is_ending_for_stall(*state.job(id))) {
-    end_running(state, id, JobBase::failed, JobReason::inactive_limit, Effect::End::completed);
+    end_running(state, id, JobBase::failed, JobReason::inactive_limit, Effect::End::completed, 0, ended_at);
   } else if (out_of_memory) {
-    end_running(state, id, JobBase::oom, JobReason::out_of_memory, Effect::End::completed);
+    end_running(state, id, JobBase::oom, JobReason::out_of_memory, Effect::End::completed, 0, ended_at);
   } else if ((wait_status & 0x7f) != 0) {  // by a signal; what is not exit(2) is a failed launch to Slurm
-    end_running(state, id, JobBase::failed, JobReason::launch_failed, Effect::End::completed);
+    end_running(state, id, JobBase::failed, JobReason::launch_failed, Effect::End::completed, 0, ended_at);
   } else if (wait_status != 0) {
-    end_running(state, id, JobBase::failed, JobReason::exit_code, Effect::End::completed);
+    end_running(state, id, JobBase::failed, JobReason::exit_code, Effect::End::completed, 0, ended_at);
   } else {
-    end_running(state, id, JobBase::complete, JobReason::none, Effect::End::completed);
+    end_running(state, id, JobBase::complete, JobReason::none, Effect::End::completed, 0, ended_at);
   }
 }
 

@@ -77,9 +77,10 @@ void controller_epilog_ended(ClusterState& state, JobId id);
 /// Ends a running, suspended or configuring job now; with the first component of a heterogeneous job, or when a node
 /// fails, all of its components.
 void end_running(ClusterState& state, JobId id, model::JobBase base, model::JobReason reason, Effect::End end,
-                 std::uint32_t extra_flags = 0);
-/// The same for one that ended by itself, in the way its wait status tells.
-void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status);
+                 std::uint32_t extra_flags = 0, TimeS ended_at = {});
+/// The same for one that ended by itself, in the way its wait status tells. `ended_at`: 0 for now, or an earlier time
+/// that is not before the job's last start, resize or resumption.
+void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status, TimeS ended_at = {});
 /// Ends a job that never got resources, of a heterogeneous job all components. Without a `reason` it keeps the one it
 /// waited for.
 void end_pending(ClusterState& state, JobId id, model::JobBase base, std::optional<model::JobReason> reason = {});
@@ -101,8 +102,8 @@ void refresh_dependencies(ClusterState& state);
 void refresh_dependencies_of(ClusterState& state, JobId id);
 /// Tells a job that refers to an array by its id that the whole array is meant.
 void bind_dependencies(const ClusterState& state, std::vector<model::Dependency>& dependencies);
-/// From Slurm 23.02 on, afterok and afternotok must name a job that has a record, since nothing else shows how it
-/// ended. `dependencies` are bound. Errors: dependency.
+/// A dependency on a job's result must name one whose result is known. From Slurm 23.02 on, that of afterok and
+/// afternotok must have a record. `dependencies` are bound. Errors: dependency.
 Result<void> check_targets_known(const ClusterState& state, const model::JobRequest& request,
                                  const std::vector<model::Dependency>& dependencies);
 /// What keeps `self` from getting these, which are bound: dependency (on itself), circular_dependency; else success.

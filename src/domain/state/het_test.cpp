@@ -167,6 +167,7 @@ TEST(HetJob, its_first_component_is_kept_while_another_cleans_up) {
   w.run(Tick{});
   EXPECT_EQ(w.both(), "COMPLETED COMPLETING");
   w.clean(w.second, 1);
+  w.now = w.now + w.state.settings.min_job_age_s;
   w.run(Tick{});
   EXPECT_EQ(w.both(), "gone gone");
 }

@@ -94,7 +94,9 @@ void purge_old_jobs(ClusterState& state) {
     state.finished.erase(order);
     const auto job = state.jobs.get(finished.job.v);
     // A job with a burst buffer joins the queue again when that is gone.
-    if (!job || job->end_time != finished.end_time || !is_old(state, *job)) continue;
+    if (!job || !is_old(state, *job)) continue;
+    if (state.format >= model::kSafeDefaults ? job->end_time > finished.end_time : job->end_time != finished.end_time)
+      continue;  // it has run again
     due.push_back(job->array ? job->array->array_job : job->id);
     if (due.back() != job->id) forget(state, *job);
   }

@@ -26,14 +26,14 @@ using Kind = Report::Kind;
 namespace job_flag = model::job_flag;
 namespace node_flag = model::node_flag;
 
-/// Steps make room for everything else.
+/// A full queue takes no more steps. Before format 22, it also dropped those that it had.
 bool make_room(ClusterState& state, bool for_step) {
   if (state.settings.reports_max == 0 || state.reports.size() < state.settings.reports_max) return true;
   if (for_step) {
     ++state.reports_dropped;
     return false;
   }
-  if (state.step_reports == 0) return true;
+  if (state.step_reports == 0 || state.format >= model::kSafeDefaults) return true;
   std::vector<std::uint64_t> steps;
   state.reports.for_each([&](std::uint64_t number, const auto& report) {
     if (report->about_step()) steps.push_back(number);
@@ -153,12 +153,12 @@ std::shared_ptr<const Step> own_step(const Job& job, std::uint32_t slot) {
 }
 
 void end_own_step(ClusterState& state, JobId id, std::uint32_t slot, std::uint32_t wait_status,
-                  std::shared_ptr<const model::StepUsage> usage) {
+                  std::shared_ptr<const model::StepUsage> usage, TimeS ended_at) {
   const auto job = state.jobs.get(id.v);
   auto step = std::make_shared<Step>(*own_step(*job, slot));
   step->exit_code = wait_status;
   step->usage = std::move(usage);
-  add(state, {.kind = Kind::step_end, .job = job, .step = std::move(step)});
+  add(state, {.kind = Kind::step_end, .time = ended_at, .job = job, .step = std::move(step)});
   edit_job(state, id, [&](Job& changed) { (slot == kBatchStep ? changed.batch_step : changed.extern_step) = false; });
 }
 
@@ -319,28 +319,50 @@ void report_adopted(ClusterState& state, JobId id) {
   if (over(*job)) add(state, {.kind = Kind::job_end, .time = job->end_time, .job = job});
 }
 
+void report_again(ClusterState& state) {
+  apply_to(state, ReportAll{});
+  PersistentMap<Job>(state.jobs).for_each([&](std::uint64_t, const auto& job) {
+    if (job->state.finished()) report_adopted(state, job->id);
+    if (job->extern_step) add(state, {.kind = Kind::step_start, .job = job, .step = own_step(*job, kExternStep)});
+    if (job->batch_step) add(state, {.kind = Kind::step_start, .job = job, .step = own_step(*job, kBatchStep)});
+    return true;
+  });
+}
+
 void report_unsent(ClusterState& state, const std::string& message, std::uint16_t version) {
   add(state, {.kind = Kind::unsent, .message = message, .version = version});
 }
 
 void report_step(ClusterState& state, Kind kind, const std::shared_ptr<const Step>& step) {
   if (!reporting(state) || !step->running()) return;
-  add(state, {.kind = kind, .job = state.jobs.get(step->job.v), .step = step});
+  const bool has_ended = kind == Kind::step_end && step->placement && step->ended.size() == step->placement->shares.size();
+  add(state, {.kind = kind, .time = has_ended ? step->end_time : TimeS{}, .job = state.jobs.get(step->job.v), .step = step});
 }
 
 void report_batch_end(ClusterState& state, JobId id, std::uint32_t wait_status,
-                      std::shared_ptr<const model::StepUsage> usage) {
-  if (state.job(id)->batch_step) end_own_step(state, id, kBatchStep, wait_status, std::move(usage));
+                      std::shared_ptr<const model::StepUsage> usage, TimeS ended_at) {
+  if (state.job(id)->batch_step) end_own_step(state, id, kBatchStep, wait_status, std::move(usage), ended_at);
 }
 
 void report_leftover_steps(ClusterState& state, JobId id) {
   report_batch_end(state, id, kNoVal32, nullptr);
   const Job& job = *state.job(id);
-  if (job.extern_step) end_own_step(state, id, kExternStep, job.extern_usage ? 0 : kNoVal32, job.extern_usage);
+  // The end of a job that has exited may have been reported late.
+  const bool has_exited = job.outcome == model::Outcome::success || job.outcome == model::Outcome::error;
+  const TimeS end = has_exited && state.format >= model::kSafeDefaults ? job.end_time : TimeS{};
+  if (job.extern_step) end_own_step(state, id, kExternStep, job.extern_usage ? 0 : kNoVal32, job.extern_usage, end);
 }
 
 void report_node(ClusterState& state, const Node& before, const std::shared_ptr<const Node>& now) {
   if (!reporting(state)) return;
+  if (now->removed && state.format >= model::kSafeDefaults) {
+    // It has left the cluster, so it must not count as down. An event that this command began is taken back.
+    const Report* last = state.reports.find(state.next_report - 1);
+    if (last && last->sequence == state.sequence && last->kind == Kind::node_down && last->node->id == now->id)
+      state.reports.erase(last->number);
+    if (!before.removed && has_open_event(before)) add(state, {.kind = Kind::node_up, .node = now});
+    return;
+  }
   const bool out = out_of_use(*now), was_out = out_of_use(before);
   const bool appears = before.base == model::NodeBase::unknown && !state.migration.beside_slurm();
   if (state.format >= kReportsPlannedDown) {
@@ -368,6 +390,8 @@ void begin_reporting(ClusterState& state) {
 }
 
 Reply apply_to(ClusterState& state, const ForgetReports& command) {
+  if (state.database.identity != 0)
+    state.database.position = std::max(state.database.position, command.database_position);
   std::vector<std::uint64_t> told;
   state.reports.for_each([&](std::uint64_t number, const auto&) {
     if (number > command.up_to) return false;

@@ -18,11 +18,13 @@ void note_for_report(ClusterState& state, const model::Job* before, model::Job& 
 void report_job(ClusterState& state, const model::Job* before, const std::shared_ptr<const model::Job>& now);
 /// A job of slurmctld's, which had not told of it as it is.
 void report_adopted(ClusterState& state, JobId job);
+/// The database may lack any job or running step that the state has.
+void report_again(ClusterState& state);
 void report_unsent(ClusterState& state, const std::string& message, std::uint16_t version);
 void report_step(ClusterState& state, Report::Kind kind, const std::shared_ptr<const model::Step>& step);
 /// The batch step of the job is over, if it was reported as begun.
 void report_batch_end(ClusterState& state, JobId job, std::uint32_t wait_status,
-                      std::shared_ptr<const model::StepUsage> usage);
+                      std::shared_ptr<const model::StepUsage> usage, TimeS ended_at = {});
 /// The job's nodes have cleaned up: nothing more is heard of its batch step and its extern step.
 void report_leftover_steps(ClusterState& state, JobId job);
 void report_node(ClusterState& state, const model::Node& before, const std::shared_ptr<const model::Node>& now);

@@ -216,12 +216,14 @@ TEST(Reports, nodes_go_out_of_use_and_come_back) {
   EXPECT_EQ(w.told(), "n1 up, n2 up");
 }
 
-TEST(Reports, steps_make_room_for_jobs) {
+TEST(Reports, a_full_queue_keeps_its_steps_and_takes_only_jobs) {
   Accounted w;
+  w.use_newest_format();
   w.account(4);
   for (int i = 0; i < 3; ++i) w.start(w.submit(), static_cast<model::NodeId>(i));
-  EXPECT_EQ(w.told(), "start PENDING, start RUNNING, start PENDING, start RUNNING, start PENDING, start RUNNING");
-  EXPECT_EQ(w.state.reports_dropped, 3u);
+  EXPECT_EQ(w.told(),
+            "start PENDING, start RUNNING, start.batch, start PENDING, start RUNNING, start PENDING, start RUNNING");
+  EXPECT_EQ(w.state.reports_dropped, 2u);
 }
 
 TEST(Reports, without_accounting_they_are_forgotten) {

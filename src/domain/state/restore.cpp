@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include "acct/fields.hpp"
 #include "codec/archive.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -11,6 +12,7 @@
 #include "state/reports.hpp"
 #include "state/retries.hpp"
 #include "state/steps.hpp"
+#include "state/usage.hpp"
 
 namespace flurm::state {
 namespace {
@@ -91,12 +93,21 @@ void mark_running_jobs(ClusterState& state) {
 /// Frees the nodes at once. One that still has processes of the job terminates them when it registers.
 void end_without_cleaning(ClusterState& state, JobId id, model::JobState to, TimeS end) {
   const bool was_cleaning = state.job(id)->state.completing();
+  // What it has used since the backup is charged from its accounting record.
+  if (!was_cleaning && state.format >= model::kSafeDefaults) {
+    count_rest(state, *state.job(id), state.restored.backup_time);
+    take_back_usage(state, *state.job(id), state.restored.backup_time, state.usage_counted);
+  }
+  const TimeS counted = state.usage_counted;
+  if (state.format >= model::kSafeDefaults)
+    state.usage_counted = std::max(counted, end);  // so put_job() counts nothing
   edit_job(state, id, [&](Job& job) {
     job.state = {to.base, to.flags | model::job_flag::completing};
     job.end_time = end;
     job.exit_code = 0;  // or RequeueExit would apply again
     job.sched_nodes.clear();
   });
+  state.usage_counted = counted;
   if (!was_cleaning) begin_cleaning(state, id, Effect::End::terminate);
   for (const model::NodeId node : std::vector(state.job(id)->completing_nodes)) node_cleaned(state, id, node);
   controller_epilog_ended(state, id);
@@ -219,12 +230,17 @@ bool awaits_reconciliation(const ClusterState& state, const Job& job) {
   return state.restored.reconciling && state.settings.accounting && is_unconfirmed(state, job);
 }
 
-void note_running_step(ClusterState& state, JobId id, std::uint32_t slot) {
+void note_running_step(ClusterState& state, const model::Node& node, JobId id, std::uint32_t slot) {
   const Job* job = state.job(id);
   if (!job) return skip_past(state, id);
   if (!job->allocation || job->start_time > state.restored.backup_time) return;
   if (slot < model::kFirstStepInLine && slot >= job->next_step && !job->het)
     edit_job(state, id, [&](Job& changed) { changed.next_step = slot + 1; });
+  // Any other node may have a later run of the job.
+  job = state.job(id);
+  const bool is_its_node =
+      job->request->batch ? job->batch_host == node.config.name : job->allocation->share_on(node.id) != nullptr;
+  if (!is_its_node && state.format >= model::kSafeDefaults) return;
   for (const JobId each : components_of(state, id))
     if (is_unconfirmed(state, *state.job(each)))
       edit_job(state, each, [](Job& changed) { changed.state_desc.clear(); });
@@ -251,11 +267,18 @@ void fields(codec::Archive& ar, RecordedRun& run) {
   ar("ended_steps", run.ended_steps);
 }
 
+void fields(codec::Archive& ar, RecordedUsage& recorded) {
+  ar("id", recorded.id);
+  ar("usage", recorded.usage);
+}
+
 void fields(codec::Archive& ar, ReconcileRestore& command) {
   LaterHistory history = ar.fills() || !command.history ? LaterHistory{} : *command.history;
   ar("runs", history.runs);
   ar("last_job", history.last_job);
   ar("completes", history.completes);
+  ar("assoc_usage", history.assoc_usage, codec::since(model::kSafeDefaults));
+  ar("qos_usage", history.qos_usage, codec::since(model::kSafeDefaults));
   if (ar.fills()) command.history = std::make_shared<const LaterHistory>(std::move(history));
 }
 
@@ -271,6 +294,11 @@ Reply apply_to(ClusterState& state, const ReconcileRestore& command) {
     if (restarted.v != 0) report_adopted(state, restarted);
   }
   for (std::uint64_t id = first_effect; id < state.next_effect_id; ++id) remove_effect(state, id);
+  if (state.format >= model::kSafeDefaults && history.completes) {
+    std::ignore = pass_usage(state, {});  // the sums have decayed already; the next Tick ends jobs over their limits
+    for (const RecordedUsage& each : history.assoc_usage) add_usage(state.assoc_usage, each.id, each.usage);
+    for (const RecordedUsage& each : history.qos_usage) add_usage(state.qos_usage, each.id, each.usage);
+  }
   state.restored.reconciling = !history.completes;
   return {};
 }

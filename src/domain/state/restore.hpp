@@ -21,8 +21,8 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
 bool is_unconfirmed(const ClusterState& state, const model::Job& job);
 /// It is unconfirmed, and accounting may still tell how it ended.
 bool awaits_reconciliation(const ClusterState& state, const model::Job& job);
-/// A node runs this step. Confirms its job, and keeps the IDs of both from being issued again.
-void note_running_step(ClusterState& state, JobId job, std::uint32_t slot);
+/// The node runs this step. Confirms its job if that ran there, and keeps the IDs of both from being issued again.
+void note_running_step(ClusterState& state, const model::Node& node, JobId job, std::uint32_t slot);
 /// Whether `id` lies ahead of the job ID counter, which wraps around: by how much.
 std::optional<std::uint32_t> lead_over_counter(const ClusterState& state, JobId id);
 
@@ -46,11 +46,19 @@ struct RecordedRun {
 };
 void fields(codec::Archive& ar, RecordedRun& run);
 
+struct RecordedUsage {
+  std::uint32_t id = 0;
+  acct::Usage usage;
+};
+void fields(codec::Archive& ar, RecordedUsage& recorded);
+
 /// The content of ReconcileRestore. Applying it twice changes nothing more.
 struct LaterHistory {
   std::vector<RecordedRun> runs;  ///< the run that has an array's own ID follows the array's other tasks
   JobId last_job;                 ///< the last ID that was issued; 0: unknown
   bool completes = false;         ///< this is the last part
+  /// With the last part: what the runs that ended after the backup have used since then.
+  std::vector<RecordedUsage> assoc_usage{}, qos_usage{};
 };
 
 }  // namespace flurm::state

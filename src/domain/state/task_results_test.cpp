@@ -103,7 +103,7 @@ TEST_F(PurgedTasks, clients_of_22_05_are_not_rejected_and_get_the_result_of_the_
   EXPECT_EQ(fate(w.at(submit(wire::v22_05, fmt::format("afterok:{}_1", array.v)).job)), "never");
   EXPECT_EQ(fate(w.at(submit(wire::v22_05, fmt::format("afternotok:{}_1", array.v)).job)), "runs");
   EXPECT_EQ(fate(w.at(submit(wire::v22_05, fmt::format("afterok:{}_2", array.v)).job)), "runs");
-  EXPECT_EQ(fate(w.at(submit(wire::v22_05, "afterok:4711").job)), "runs");
+  EXPECT_EQ(submit(wire::v22_05, "afterok:4711").code, Errc::dependency);
 }
 
 TEST_F(PurgedTasks, tasks_that_were_cancelled_in_bulk_have_failed) {

@@ -33,16 +33,19 @@ double power(double base, std::int64_t exponent) {
 /// So little is nothing: it would fade for ever.
 double kept(double amount) { return amount < 1e-6 ? 0 : amount; }
 
+acct::Usage faded(acct::Usage usage, double factor) {
+  usage.raw = kept(usage.raw * factor);
+  usage.wall = kept(usage.wall * factor);
+  for (auto& [tres, amount] : usage.tres) amount = kept(amount * factor);
+  return usage;
+}
+
 void fade(PersistentMap<acct::Usage>& usage, double factor, const acct::Books& books, bool of_qos) {
   std::vector<std::pair<std::uint64_t, acct::Usage>> changed;
   usage.for_each([&](std::uint64_t id, const auto& each) {
     const acct::Qos* qos = of_qos ? books.qos.find(static_cast<std::uint32_t>(id)) : nullptr;
     if (qos && (qos->flags & acct::qos_flag::no_decay)) return true;
-    acct::Usage rest = *each;
-    rest.raw = kept(rest.raw * factor);
-    rest.wall = kept(rest.wall * factor);
-    for (auto& [tres, amount] : rest.tres) amount = kept(amount * factor);
-    changed.emplace_back(id, std::move(rest));
+    changed.emplace_back(id, faded(*each, factor));
     return true;
   });
   for (auto& [id, rest] : changed) usage.set(id, std::make_shared<const acct::Usage>(std::move(rest)));
@@ -62,6 +65,29 @@ void add(PersistentMap<acct::Usage>& usage, std::uint32_t id, double seconds, co
   usage.set(id, std::make_shared<const acct::Usage>(std::move(after)));
 }
 
+/// What a run uses in a second, and who pays for it.
+struct Charge {
+  std::uint32_t assoc, qos;
+  const model::Partition* partition;
+  const acct::TresCounts& tres;
+  double billing;
+};
+
+void add_charge(const acct::Books& books, const Charge& charge, double seconds, double sign, double decay,
+                PersistentMap<acct::Usage>& of_assocs, PersistentMap<acct::Usage>& of_qos) {
+  const acct::Qos* own = books.qos.find(charge.qos);
+  const double factor = own && own->usage_factor >= 0 ? own->usage_factor : 1;
+  const double plain_s = seconds * factor * sign, faded_s = plain_s * decay;
+  const auto add_qos = [&](const acct::Qos* qos) {
+    if (qos) add(of_qos, qos->id, qos->flags & acct::qos_flag::no_decay ? plain_s : faded_s, charge.tres, charge.billing);
+  };
+  add_qos(own);
+  const acct::Qos* of_partition = books.qos.find(acct::partition_qos(books, charge.partition));
+  if (of_partition != own) add_qos(of_partition);
+  for (const acct::Assoc* at = books.assocs().find(charge.assoc); at; at = books.assocs().find(at->parent_id))
+    add(of_assocs, at->id, faded_s, charge.tres, charge.billing);
+}
+
 /// `sign` -1 takes back what was counted for that period.
 void count(ClusterState& state, const Job& job, TimeS from, TimeS to, double sign = 1) {
   // What it used before it changed its size has been counted then.
@@ -75,24 +101,11 @@ void count(ClusterState& state, const Job& job, TimeS from, TimeS to, double sig
   const std::uint16_t flags = state.settings.priority.flags;
   const acct::TresCounts tres = acct::count_tres(books, held, partition, flags);
   const double billing = model::billing(held, partition, flags);
-  const acct::Qos* own = books.qos.find(job.qos);
-  const double factor = own && own->usage_factor >= 0 ? own->usage_factor : 1;
-  const double plain_s = static_cast<double>(delta_s) * factor * sign;
-  const double faded_s = plain_s * power(per_second(state.settings.priority), delta_s);
-  const bool counts_own = state.format >= kSharesWithSlurm && state.migration.beside_slurm();
-  const auto add_qos = [&](const acct::Qos* qos) {
-    if (!qos) return;
-    const double seconds = qos->flags & acct::qos_flag::no_decay ? plain_s : faded_s;
-    add(state.qos_usage, qos->id, seconds, tres, billing);
-    if (counts_own) add(state.own_qos_usage, qos->id, seconds, tres, billing);
-  };
-  add_qos(own);
-  const acct::Qos* of_partition = books.qos.find(acct::partition_qos(books, partition));
-  if (of_partition != own) add_qos(of_partition);
-  for (const acct::Assoc* at = books.assocs().find(job.assoc); at; at = books.assocs().find(at->parent_id)) {
-    add(state.assoc_usage, at->id, faded_s, tres, billing);
-    if (counts_own) add(state.own_assoc_usage, at->id, faded_s, tres, billing);
-  }
+  const Charge charge{.assoc = job.assoc, .qos = job.qos, .partition = partition, .tres = tres, .billing = billing};
+  const double seconds = static_cast<double>(delta_s), decay = power(per_second(state.settings.priority), delta_s);
+  add_charge(books, charge, seconds, sign, decay, state.assoc_usage, state.qos_usage);
+  if (state.format >= kSharesWithSlurm && state.migration.beside_slurm())
+    add_charge(books, charge, seconds, sign, decay, state.own_assoc_usage, state.own_qos_usage);
 }
 
 using Running = std::vector<std::shared_ptr<const Job>>;
@@ -128,6 +141,30 @@ void count_rest(ClusterState& state, const Job& job, TimeS end) {
   if (counts(state)) count(state, job, state.usage_counted, end);
 }
 
+void take_back_usage(ClusterState& state, const Job& job, TimeS from, TimeS to) {
+  if (counts(state)) count(state, job, from, to, -1);
+}
+
+void add_usage(PersistentMap<acct::Usage>& usage, std::uint32_t id, const acct::Usage& more) {
+  const acct::Usage* before = usage.find(id);
+  acct::Usage sum = before ? *before : acct::Usage{};
+  sum.raw += more.raw;
+  sum.wall += more.wall;
+  for (const auto& [tres, amount] : more.tres) sum.tres[tres] += amount;
+  usage.set(id, std::make_shared<const acct::Usage>(std::move(sum)));
+}
+
+void count_past_run(const ClusterState& state, const PastRun& run, TimeS now, UsageSums& sums) {
+  if (!counts(state) || run.end <= run.start) return;
+  const auto amount = [&](std::uint32_t id) { return run.tres.contains(id) ? run.tres.at(id) : 0; };
+  const std::uint64_t billing = amount(run.tres.contains(acct::tres_billing) ? acct::tres_billing : acct::tres_cpu);
+  acct::TresCounts tres = run.tres;
+  tres.erase(acct::tres_energy);  // not a rate
+  const Charge charge{run.assoc, run.qos, state.partition(run.partition), tres, static_cast<double>(billing)};
+  const double decay = power(per_second(state.settings.priority), now - run.start - (run.end - run.start) / 2);
+  add_charge(*state.books, charge, static_cast<double>(run.end - run.start), 1, decay, sums.assocs, sums.qos);
+}
+
 void count_running_until(ClusterState& state, TimeS until) {
   if (!counts(state)) return;
   const TimeS begin = std::min(state.usage_counted, until), end = std::max(state.usage_counted, until);
@@ -151,6 +188,7 @@ std::vector<JobId> pass_usage(ClusterState& state, TimeS reset_due) {
   if (reset_due && reset_due > state.usage_reset) {
     state.assoc_usage = state.own_assoc_usage = {};
     state.qos_usage = state.own_qos_usage = {};
+    state.orphaned_usage.clear();
     state.usage_reset = reset_due;
   }
   // The first time nothing fades, and what runs is counted from its start.
@@ -162,6 +200,8 @@ std::vector<JobId> pass_usage(ClusterState& state, TimeS reset_due) {
     fade(state.qos_usage, factor, *state.books, true);
     fade(state.own_assoc_usage, factor, *state.books, false);
     fade(state.own_qos_usage, factor, *state.books, true);
+    for (OrphanedUsage& orphan : state.orphaned_usage) orphan.usage = faded(std::move(orphan.usage), factor);
+    std::erase_if(state.orphaned_usage, [](const OrphanedUsage& orphan) { return orphan.usage.wall == 0; });
   }
   Running running;
   state.active.for_each([&](std::uint64_t, const auto& job) {

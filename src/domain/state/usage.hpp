@@ -11,6 +11,26 @@ std::string counted_licenses(const ClusterState& state, std::string_view license
 /// The run of `job` is over at `end`: what has not been counted yet is.
 void count_rest(ClusterState& state, const model::Job& job, TimeS end);
 
+/// The job was counted from `from` to `to`, but did not run then.
+void take_back_usage(ClusterState& state, const model::Job& job, TimeS from, TimeS to);
+
+/// Adds to what one association or QOS has used, and not to those above it.
+void add_usage(PersistentMap<acct::Usage>& usage, std::uint32_t id, const acct::Usage& more);
+
+/// A run that the state has not counted.
+struct PastRun {
+  std::uint32_t assoc = 0, qos = 0;
+  std::string partition;
+  acct::TresCounts tres;
+  TimeS start, end;
+};
+/// By the IDs of associations and QOS.
+struct UsageSums {
+  PersistentMap<acct::Usage> assocs, qos;
+};
+/// Adds the run's usage, as it has decayed until `now`.
+void count_past_run(const ClusterState& state, const PastRun& run, TimeS now, UsageSums& sums);
+
 /// Time passes: every PriorityCalcPeriod all fades, and what running jobs have used since the last time is added.
 /// `reset_due`: when it should have begun anew last (PriorityUsageResetPeriod); 0: never.
 /// Source: slurm 22.05 priority_multifactor.c _decay_thread(), _apply_new_usage().

@@ -20,6 +20,14 @@
 namespace flurm::ctld {
 namespace {
 
+/// Settings::reports_max. MaxDBDMsgs drops steps only where the site says so; otherwise the bound protects memory.
+std::uint32_t queue_limit_for_steps(const conf::Config& config) {
+  constexpr std::uint32_t kQueuedMax = 2'000'000;
+  if (config.slurmctld_params.exits_at_max_dbd_msgs()) return 0;
+  const bool discards = conf::has_option(config.slurmctld_params.text(), "max_dbd_msg_action");
+  return discards ? max_dbd_msgs(config) : std::max(max_dbd_msgs(config), kQueuedMax);
+}
+
 /// "1,10-12"; nothing, with a line in the log, when it is not of that form.
 model::TaskSet exit_codes(std::string_view key, const std::string& text) {
   constexpr std::uint32_t kExitCodeMax = 255;
@@ -154,7 +162,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
                  !(c.accounting_storage_enforce & model::enforce_flag::no_jobs);
   s.store_script = c.store_job_script;
   s.store_environment = c.store_job_env;
-  s.reports_max = c.slurmctld_params.exits_at_max_dbd_msgs() ? 0 : max_dbd_msgs(c);  // 0: nothing is discarded
+  s.reports_max = queue_limit_for_steps(c);
   s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script" ||
                        c.job_comp_type == "jobcomp/elasticsearch" || c.job_comp_type == "jobcomp/kafka";
   s.logs_starts = c.job_comp_type == "jobcomp/kafka" && c.job_comp_params.enable_job_start;

@@ -143,10 +143,13 @@ TEST(Configured, job_ids_wrap_at_the_maximum) {
 }
 
 TEST(Configured, steps_are_dropped_beyond_max_dbd_msgs) {
-  ConfiguredWorld w("\nAccountingStorageType=accounting_storage/slurmdbd\nMaxDBDMsgs=10000\nMaxJobCount=20000");
-  while (w.state.reports.size() < 10'000) w.submit();
-  w.running();
-  EXPECT_EQ(w.state.reports_dropped, 1U);
+  for (const std::string asked : {"", "\nSlurmctldParameters=max_dbd_msg_action=discard"}) {
+    ConfiguredWorld w("\nAccountingStorageType=accounting_storage/slurmdbd\nMaxDBDMsgs=10000\nMaxJobCount=20000" +
+                      asked);
+    while (w.state.reports.size() < 10'000) w.submit();
+    w.running();
+    EXPECT_EQ(w.state.reports_dropped, asked.empty() ? 0U : 1U) << "only if the site asks for it";
+  }
 }
 
 TEST(Configured, a_preempted_job_gets_its_own_signal) {

@@ -82,13 +82,14 @@ class Purged(unittest.TestCase):
         self.assertEqual(self.used(), USED)
         self.assertRegex(self.c.log("flurmdbd"), rf"dbd.closed_usage_kept .*{self.cluster}")
 
-    def test_lost_usage_is_rebuilt_from_archives(self):
+    def test_closed_hours_are_rolled_up_again_only_with_their_archives(self):
         self.roll_again()
-        self.assertEqual(self.used(), "")
-        self.assertRegex(self.c.log("flurmdbd"), rf"dbd.closed_usage_replaced .*{self.cluster}")
+        self.assertRegex(self.c.log("flurmdbd"), rf"dbd.not_rolled_up cluster={self.cluster} .*load their archives")
+        self.assertEqual(self.used(), USED)
         self.load("job")
         self.roll_again()
         self.assertEqual(self.used(), USED)
+        self.assertRegex(self.c.log("flurmdbd"), rf"dbd.closed_usage_replaced .*{self.cluster}")
 
     def test_lost_usage_is_replaced_by_archived_totals(self):
         self.archive("Usage", "PurgeUsageAfter=2hours")

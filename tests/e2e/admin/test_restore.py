@@ -5,6 +5,7 @@ import pathlib
 import re
 import shutil
 import sqlite3
+import tarfile
 import time
 import unittest
 
@@ -140,10 +141,19 @@ class Restore(unittest.TestCase):
         kept = {aged("state-*.flurm", 6), aged("accounting-*.sqlite", 6), aged("state-*.flurm.mine", 8)}
         aged("state-*.flurm", 8)
         aged("accounting-*.sqlite", 8)
+        key = pathlib.Path(c.work, "jwt.key")
+        key.write_text("secret")
+        pathlib.Path(c.dir, "state/local_job_table_archive_1_2").touch()
+        with open(c.dir + "/etc/slurmdbd.conf", "a") as file:
+            file.write(f"AuthAltParameters=jwt_key={key}\n")
         c.flurm("backup", "rotate", "backups")
         self.assertTrue(all(path.exists() for path in kept))
-        database, state = sorted(set(directory.iterdir()) - kept)
-        self.assertEqual({path.stat().st_mode & 0o777 for path in (database, state)}, {0o600})
+        database, archives, configuration, state = made = sorted(set(directory.iterdir()) - kept)
+        self.assertEqual({path.stat().st_mode & 0o777 for path in made}, {0o600})
+        for path, names in ((archives, {"local_job_table_archive_1_2"}),
+                            (configuration, {"slurm.conf", "slurmdbd.conf", "flurm.conf", "jwt.key"})):
+            with tarfile.open(path) as tar:
+                self.assertLessEqual(names, {name.rpartition("/")[2] for name in tar.getnames()})
         self.assertIn("intact", c.run(c.bin + "/flurm", "backup", "verify", str(state)))
         with contextlib.closing(sqlite3.connect(database)) as copy:
             self.assertEqual(copy.execute("select job_id from jobs").fetchall(), [(int(job),)])
@@ -152,6 +162,51 @@ class Restore(unittest.TestCase):
         old = [aged("state-*.flurm", 8), aged("accounting-*.sqlite", 8)]
         c.flurm_refused("backup", "rotate", "backups")
         self.assertEqual([path.exists() for path in old], [True, False])
+
+    def test_a_backup_without_the_database_fails(self):
+        c = self.enterContext(WithAccounting(1, ours=True))
+        conf = pathlib.Path(c.dir, "etc/slurmdbd.conf")
+        text = conf.read_text()
+        for line in "StorageLoc=/nonexistent/accounting.sqlite", "StorageType=accounting_storage/mysql":
+            conf.write_text(re.sub(rf"(?m)^{line.partition('=')[0]}=.*", line, text))
+            self.assertIn("incomplete", c.flurm_refused("backup", "rotate", "backups"))
+        c.flurm("backup", "rotate", "--no-database", "backups")
+
+    def test_a_restore_refunds_no_usage_and_blames_no_node(self):
+        c = self.enterContext(WithAccounting(2, "BatchStartTimeout=1\nPriorityType=priority/multifactor\n"
+                                             "PriorityDecayHalfLife=0\nPriorityUsageResetPeriod=NONE\n", ours=True))
+
+        def usage():
+            return int(c.run("sshare", "-nP", "-Uu", "root", "-orawusage"))
+
+        retried = c.submit("--mem=1", "-o/dev/null", script="#FLURM --retry=2 --retry-on=error\n"
+                           "echo $SLURM_JOB_ID >> runs; until [ -e go ]; do sleep 0.2; done; [ $SLURM_RESTART_COUNT ]")
+        c.started(retried)
+        c.flurm("backup", "create", "backup")
+        c.wait_recorded(c.submit("--mem=1", "-o/dev/null", script="sleep 2"), "COMPLETED")
+        c.run("touch", "go")
+        c.wait_recorded(retried, "REQUEUED", "COMPLETED")
+        used, history = usage(), c.history(retried)
+        c.lose_controller()
+        c.flurm("backup", "restore", "backup")
+        c.local_up()
+        wait_for(lambda: "restore.reconciled" in c.log("flurmctld"), 60, "the comparison with accounting")
+        self.assertEqual((usage(), c.history(retried), c.queue()[retried]), (used, history, "CD None"))
+        self.assertNotIn("failed", c.flurm("explain", retried))
+        self.assertIn("older than the retained log", c.flurm_refused("state", "--at", "2020-01-01"))
+
+    def test_a_job_that_ends_during_an_outage_keeps_its_end_time(self):
+        c = self.enterContext(WithAccounting(2, ours=True))
+        job = c.started(c.submit("-N2", "-o/dev/null", script="srun sh -c 'echo $SLURM_JOB_ID >> runs; "
+                                 "until [ -e go ]; do sleep 0.1; done' & until [ -e go ]; do sleep 0.1; done; wait"))
+        kill(c.pid("flurmctld"))
+        c.run("touch", "go")
+        end = time.time()
+        time.sleep(7)
+        c.local_up()
+        c.wait_recorded(job, "COMPLETED")
+        ends = c.run("env", "SLURM_TIME_FORMAT=%s", "sacct", "-nP", "-j", job, "-oend").split()
+        self.assertEqual([int(each) - end < 4 for each in ends], [True] * 3, (end, ends))
 
 
 if __name__ == "__main__":

@@ -223,7 +223,7 @@ REFUSED = """
 --array=0-999999
 --array=x
 --dependency=nonsense:1
---dependency=afterok:4711
+--dependency=afterany:4711
 --reservation=nothere
 --exclude=n9
 -n 2 -N 3-2

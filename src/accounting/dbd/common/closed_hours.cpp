@@ -66,4 +66,45 @@ void take_back_usage(store::Writer& writer, const acct::Job& job, TimeS end) {
   for (const Period period : {Period::hour, Period::day, Period::month}) subtract(totals, use, period, end, closed);
 }
 
+bool ClosedTotals::loses_usage(store::Writer& writer, const acct::HourUsage& hour) const {
+  const TimeS end = next(Period::hour, hour.start);
+  // By association alone, because `sacctmgr modify job` moves usage between wckeys.
+  for (const store::IdUsage& old :
+       writer.usage().of_ids(cluster_, store::UsageOf::associations, Period::hour, hour.start, end)) {
+    const auto fresh = hour.assocs.find({old.id, old.tres});
+    if (old.alloc > (fresh == hour.assocs.end() ? 0 : fresh->second)) return true;
+  }
+  for (const store::ClusterUsage& old : writer.usage().of_cluster(cluster_, Period::hour, hour.start, end)) {
+    const auto found = hour.cluster.find(old.tres);
+    const acct::ClusterUse fresh = found == hour.cluster.end() ? acct::ClusterUse{} : found->second;
+    if (fresh.count < old.use.count || fresh.alloc < old.use.alloc ||
+        fresh.alloc + fresh.planned < old.use.alloc + old.use.planned ||
+        fresh.down + fresh.planned_down < old.use.down + old.use.planned_down)
+      return true;
+  }
+  return false;
+}
+
+bool ClosedTotals::may_replace(store::Writer& writer, const acct::HourUsage& hour) {
+  if (!without_suspensions_) without_suspensions_ = writer.closed_usage(cluster_).runs_without_suspensions(since_);
+  const auto overlaps = [&](const std::pair<TimeS, TimeS>& run) {
+    return run.first < next(Period::hour, hour.start) && (!run.second || run.second > hour.start);
+  };
+  const bool is_kept = std::ranges::any_of(*without_suspensions_, overlaps) || loses_usage(writer, hour);
+  kept_ += is_kept ? 1 : 0;
+  return !is_kept;
+}
+
+bool ClosedTotals::may_sum_up(store::Writer& writer, Period period, TimeS start) {
+  const auto allocated = [&](Period of) {
+    std::uint64_t sum = 0;
+    for (const store::ClusterUsage& each : writer.usage().of_cluster(cluster_, of, start, next(period, start)))
+      sum += each.use.alloc;
+    return sum;
+  };
+  const bool is_kept = allocated(period == Period::month ? Period::day : Period::hour) < allocated(period);
+  kept_ += is_kept ? 1 : 0;
+  return !is_kept;
+}
+
 }  // namespace flurm::dbd

@@ -44,6 +44,7 @@ Result<void> Ledger::load(TimeS now) {
   {
     std::lock_guard lock(committing_);
     FLURM_TRY(store::Loaded loaded, store_.load(founding(policy_, now)));
+    identity_ = loaded.identity;
     replace(std::move(loaded.books), loaded.revision);
   }
   if (default_qos(*books(), policy_).size() >= policy_.default_qos.size()) return {};
@@ -81,6 +82,10 @@ void Ledger::replace(std::shared_ptr<const acct::Books> books, std::uint64_t rev
 
 Result<void> Ledger::reload() {
   FLURM_TRY(store::Loaded loaded, store_.load({}));
+  // The difference would go to the controllers as deletions.
+  if (loaded.identity != identity_ || loaded.revision < revision())
+    return fail(Errc::outdated,
+                "its database was replaced by another one or an older copy: put the right one back, or restart flurmdbd");
   replace(std::move(loaded.books), loaded.revision);
   return {};
 }

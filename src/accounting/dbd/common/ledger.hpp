@@ -47,6 +47,7 @@ class Ledger {
   std::mutex committing_;  // held over the database's transaction
   mutable std::mutex mutex_;
   std::shared_ptr<const acct::Books> books_;
+  std::int64_t identity_ = 0;  // of the database; under committing_
   std::uint64_t revision_ = 0;
 };
 

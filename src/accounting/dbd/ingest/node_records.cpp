@@ -111,6 +111,13 @@ bool record_cluster_tres(Reporter& reporter, const wire::DbdClusterTres& m, bool
       reporter.touch(each.end);
       reporter.writer.put(each);
     }
+  // Up to 0.4.0, flurmctld left a removed node down for ever.
+  for (acct::Event& each : open)
+    if (each.reason == "removed from the configuration") {
+      each.end = each.start;
+      reporter.touch(each.start);
+      reporter.writer.put(each);
+    }
   std::erase_if(open, [](const acct::Event& each) { return static_cast<bool>(each.end); });
   auto old = std::ranges::find_if(open, [](const acct::Event& e) { return e.node.empty() && e.state == 0; });
   first = old == open.end();

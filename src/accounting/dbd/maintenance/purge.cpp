@@ -73,6 +73,8 @@ Result<void> keep_archive(const ArchivePath& folder, std::string cluster, const 
   std::ranges::replace(cluster, '/', '_');  // administrators choose the names of clusters
   const std::string stem =
       fmt::format("{}_{}_archive_{}_{}", cluster, kind.file, stamp(taken.first), stamp(taken.last));
+  // `sacctmgr archive dump` can be the first to need it.
+  if (folder.text() == conf::SlurmdbdConf().archive_dir) std::ignore = mkdir(folder.text().c_str(), 0700);
   Result<exec::Fd> directory = folder.locate();
   if (!directory) return fail(Errc::io, "cannot create an archive in {}", directory.error().text);
   std::string name = stem;

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/log.hpp"
+#include "base/plural.hpp"
 #include "dbd/common/closed_hours.hpp"
 #include "dbd/common/periods.hpp"
 #include "io/clock.hpp"
@@ -73,9 +74,7 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
     log(Level::warn, "dbd.rollup_ahead", {{"cluster", cluster}, {"until", done.hours_until.v}});
     for (TimeS* each : ends) *each = std::min(*each, now - kRedoneS);
   }
-  if (const TimeS closed = begun->closed; start && start < closed) {
-    log(Level::warn, "dbd.closed_usage_replaced", {{"cluster", cluster}, {"from", start.v}, {"until", closed.v}});
-  } else if (!start && closed) {
+  if (const TimeS closed = begun->closed; !start && closed) {
     if (done.hours_until && done.hours_until < closed)
       log(Level::warn, "dbd.closed_usage_kept",
           {{"cluster", cluster}, {"from", done.hours_until.v}, {"until", closed.v}});
@@ -84,6 +83,9 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
   // A late record can be older than the first one, and its day may never have been summed up.
   const TimeS first = done.hours_until ? std::min(begun->first, done.hours_until) : begun->first;
   Result<void> result;
+  std::optional<ClosedTotals> closed_totals;
+  if (start) closed_totals.emplace(cluster, start);
+  ClosedTotals* const reopened = closed_totals ? &*closed_totals : nullptr;
   for (const Period period : {Period::hour, Period::day, Period::month}) {
     const auto index = static_cast<std::size_t>(period);
     const TimeS from = begin_of(period, start ? start : *ends[index] ? *ends[index] : first);
@@ -91,7 +93,8 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
     if (from >= to) continue;
     const std::uint64_t begin = io::monotonic_us();
     if (!disabled_)
-      result = period == Period::hour ? roll_hours(cluster, from, to, !start) : roll_sums(cluster, period, from, to);
+      result = period == Period::hour ? roll_hours(cluster, from, to, reopened)
+                                      : roll_sums(cluster, period, from, to, reopened);
     if (!result) break;
     took[index] = io::monotonic_us() - begin;
     // What was asked for out of turn says nothing of what lies between.
@@ -105,10 +108,17 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
   if (result && took[0] + took[1] + took[2] > 0)
     log(Level::verbose, "dbd.rolled_up",
         {{"cluster", cluster}, {"until", done.hours_until.v}, {"ms", (took[0] + took[1] + took[2]) / 1000}});
-  return result ? ended : result;
+  if (!result || !ended || !reopened) return result ? ended : result;
+  if (reopened->kept() != 0)
+    return fail(Errc::error,
+                "cluster {}: {} kept, because the records were purged: load their archives first. The rest was rolled up",
+                cluster, count_text(reopened->kept(), "total"));
+  if (start < begun->closed)
+    log(Level::info, "dbd.closed_usage_replaced", {{"cluster", cluster}, {"from", start.v}, {"until", begun->closed.v}});
+  return {};
 }
 
-Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to, bool keeps_closed) {
+Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to, ClosedTotals* reopened) {
   while (from < to) {
     if (stopping_) return fail(Errc::error, "interrupted");
     const TimeS stop = std::min(to, TimeS{from.v + kHoursAtOnce * 3600});
@@ -133,10 +143,10 @@ Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to
     for (acct::Hour& hour : hours) finished.push_back(std::move(hour).finish());
     FLURM_TRY_VOID(store_.write([&](store::Writer& writer) -> Result<void> {
       store::UsageWriter usage = writer.usage_writer();
-      if (keeps_closed) {  // `sacctmgr archive dump` may have run meanwhile
-        const TimeS closed = closed_until(writer, cluster);
-        std::erase_if(finished, [closed](const acct::HourUsage& hour) { return hour.start < closed; });
-      }
+      const TimeS closed = closed_until(writer, cluster);  // `sacctmgr archive dump` may have run meanwhile
+      for (const acct::HourUsage& hour : finished)
+        if (hour.start < closed && reopened && reopened->may_replace(writer, hour)) usage.put(cluster, {hour});
+      std::erase_if(finished, [closed](const acct::HourUsage& hour) { return hour.start < closed; });
       if (!finished.empty()) usage.put(cluster, finished);
       usage.busy(cluster, TimeS{io::now().v + kBusyS});
       return {};
@@ -146,10 +156,13 @@ Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to
   return {};
 }
 
-Result<void> Rollup::roll_sums(const std::string& cluster, Period period, TimeS from, TimeS to) {
+Result<void> Rollup::roll_sums(const std::string& cluster, Period period, TimeS from, TimeS to,
+                               ClosedTotals* reopened) {
   return store_.write([&](store::Writer& writer) -> Result<void> {
+    const TimeS closed = closed_until(writer, cluster);
     for (TimeS at = from; at < to; at = next(period, at))
-      writer.usage_writer().sum_up(cluster, period, at, next(period, at));
+      if (!reopened || at >= closed || reopened->may_sum_up(writer, period, at))
+        writer.usage_writer().sum_up(cluster, period, at, next(period, at));
     return {};
   });
 }

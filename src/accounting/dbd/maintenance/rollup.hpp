@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "dbd/common/closed_hours.hpp"
 #include "dbd/common/ledger.hpp"
 #include "dbd/common/statistics.hpp"
 
@@ -22,7 +23,8 @@ class Rollup {
   enum class Turn : std::uint8_t { waits, passes };
 
   /// The whole hours from `start` to `end`, of all clusters; 0: from where each was left, to the present. The first
-  /// error is told when all clusters were tried: db_connection. Closed hours are computed again only with a `start`.
+  /// error is told when all clusters were tried: db_connection. Closed hours are computed again only with a `start`,
+  /// and it is an error if some must be kept.
   Result<void> run(TimeS start, TimeS end, TimeS now, Turn turn);
   /// TrackWCKey of another configuration. Any thread.
   void set_track_wckey(bool track) { track_wckey_ = track; }
@@ -40,8 +42,9 @@ class Rollup {
   /// None: no controller ever registered, or another daemon is at it.
   Result<std::optional<Begun>> begin(const std::string& cluster, TimeS now, Turn turn);
   Result<void> roll(const std::string& cluster, TimeS start, TimeS end, TimeS now, Turn turn);
-  Result<void> roll_hours(const std::string& cluster, TimeS from, TimeS to, bool keeps_closed);
-  Result<void> roll_sums(const std::string& cluster, acct::Period period, TimeS from, TimeS to);
+  /// `reopened`: null if closed hours stay as they are.
+  Result<void> roll_hours(const std::string& cluster, TimeS from, TimeS to, ClosedTotals* reopened);
+  Result<void> roll_sums(const std::string& cluster, acct::Period period, TimeS from, TimeS to, ClosedTotals* reopened);
 
   store::Store& store_;
   Ledger& ledger_;

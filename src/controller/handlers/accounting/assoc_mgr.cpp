@@ -13,6 +13,7 @@
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "leader/books_loader.hpp"
+#include "leader/database_guard.hpp"
 #include "leader/federation_manager.hpp"
 #include "wire/msg/assoc_mgr.hpp"
 
@@ -261,6 +262,7 @@ io::Task<Answer> assoc_mgr_info(Controller& c, Call call) {
 io::Task<Answer> accounting_update(Controller& c, Call call) {
   const auto* update = call.as<wire::AccountingUpdate>();
   if (!update) co_return rc_answer(call, Errc::communications_receive);
+  if (!c.leader.database().trusts_updates()) co_return rc_answer(call, Errc::eagain);
   auto turn = c.accounting_news.enter();
   co_await turn;
   auto taking = take_accounting_news(c, *update);

@@ -16,6 +16,7 @@
 #include "translate/job_request.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
+#include "wire/end_delay.hpp"
 #include "wire/msg/job_complete.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/return_code.hpp"
@@ -262,7 +263,8 @@ io::Task<Answer> complete_step(Controller& c, Call call) {
                                                    .range_first = report->range_first,
                                                    .range_last = report->range_last,
                                                    .wait_status = report->step_rc,
-                                                   .usage = step_usage(report->jobacct)});
+                                                   .usage = step_usage(report->jobacct),
+                                                   .ended_at = wire::delayed_end(report->jobacct, io::now())});
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return Answer::none();
   log(Level::verbose, "step.complete",

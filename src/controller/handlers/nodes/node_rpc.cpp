@@ -20,6 +20,7 @@
 #include "translate/info.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
+#include "wire/end_delay.hpp"
 #include "wire/msg/gres.hpp"
 #include "wire/msg/job_complete.hpp"
 #include "wire/msg/job_control.hpp"
@@ -400,6 +401,7 @@ io::Task<Answer> batch_complete(Controller& c, Call call) {
   command.wait_status = report->job_rc;
   command.slurm_rc = static_cast<Errc>(report->slurm_rc);
   command.usage = step_usage(report->jobacct);
+  command.ended_at = wire::delayed_end(report->jobacct, io::now());
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return Answer::none();

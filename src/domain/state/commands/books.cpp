@@ -102,7 +102,10 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   const auto before = std::exchange(state.books, std::make_shared<const acct::Books>(std::move(books)));
   update_license_deficits(state, *before);
   ++state.books_version;
+  if (command.whole && state.format >= model::kSafeDefaults) orphan_usage(state, *before);
   adjust_usage(state, *before, command);
+  reclaim_usage(state);
+  if (command.whole && state.database.is_replacement) move_to_replacement(state, *before);
   const auto stays = [&](std::uint64_t, const auto& job) { return !displaced->contains(job->assoc); };
   bool counts_hold = displaced && (displaced->empty() || state.active.for_each(stays));
   const auto limits = books_with_absolute_limits(state);

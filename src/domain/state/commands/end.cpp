@@ -97,8 +97,12 @@ Reply apply_to(ClusterState& state, const EndBatch& command) {
     return {.code = Errc::already_done};
   if (job->state.pending() || job->state.finished()) return {.code = Errc::already_done};
   if (command.usage) note_job_use(state, command.job, kBatchStep, *command.usage, 1);
+  job = state.job(command.job);
+  TimeS ended_at;
+  if (command.ended_at && state.format >= model::kSafeDefaults)
+    ended_at = std::min(state.now, std::max({command.ended_at, job->start_time, job->resize_time, job->suspend_time}));
   report_batch_end(state, command.job, command.wait_status,
-                   command.usage ? std::make_shared<const model::StepUsage>(*command.usage) : nullptr);
+                   command.usage ? std::make_shared<const model::StepUsage>(*command.usage) : nullptr, ended_at);
   job = state.job(command.job);
   if (job->state.completing()) {  // it was being ended: only how it ended is news
     const bool starts_over = job->state.has(model::job_flag::requeue) && !is_undecided(*job);
@@ -114,7 +118,7 @@ Reply apply_to(ClusterState& state, const EndBatch& command) {
     launch_failed(state, *job, command.slurm_rc);
     return {};
   }
-  end_by_exit(state, command.job, command.wait_status);
+  end_by_exit(state, command.job, command.wait_status, ended_at);
   return {};
 }
 

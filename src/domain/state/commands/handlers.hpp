@@ -54,6 +54,7 @@ Reply apply_to(ClusterState& state, const RebootNodes& command);
 Reply apply_to(ClusterState& state, const PutBooks& command);
 Reply apply_to(ClusterState& state, const ForgetReports& command);
 Reply apply_to(ClusterState& state, const ReportAll& command);
+Reply apply_to(ClusterState& state, const SetDatabase& command);
 Reply apply_to(ClusterState& state, const UpdateCrontab& command);
 Reply apply_to(ClusterState& state, const SetCronStarts& command);
 Reply apply_to(ClusterState& state, const SetDampening& command);

@@ -58,6 +58,7 @@ void forget_what_slurm_has(ClusterState& state) {
   state.crontabs = {};
   state.reports = {};
   state.assoc_usage = state.qos_usage = {};
+  state.orphaned_usage.clear();
   state.step_reports = state.tasks_without_record = state.pending_tasks = 0;
   state.reservations.clear();
   state.triggers.clear();

@@ -115,9 +115,14 @@ void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
   const model::NodeId node = state.node(node_name)->id;
   tell_node_failed(state, id, node);
   if (goes_on_without(state, *state.job(id), node_name)) return take_node_from_job(state, id, node);
+  constexpr auto kEnd = Effect::End::terminate;
+  // A working node that lacks a job of a restored backup has not failed.
+  if (const Job& lost = *state.job(id); may_have_finished && state.format >= model::kSafeDefaults &&
+                                        state.node(node)->base != NodeBase::down && lost.request->batch &&
+                                        (lost.requeue_allowed || recovery::wants_retry(lost, model::Outcome::node)))
+    return requeue_running(state, id, kEnd, true, std::string(kMayHaveRun), model::Outcome::requeued);
   edit_job(state, id, [&](Job& changed) { changed.failed_node = node_name; });
   const Job& job = *state.job(id);
-  constexpr auto kEnd = Effect::End::terminate;
   const bool never_ran = waits_for_power(job) && state.settings.power.requeue_on_failure;
   const bool is_retried = !never_ran && recovery::wants_retry(job, model::Outcome::node);
   // A job that may have finished must not run again before somebody has looked.
@@ -203,7 +208,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
   const model::NodeId id = known->id;
   if (known->has(node_flag::powering_down)) return {};  // the last words of a machine that is about to go
   if (state.restored.backup_time && report.running_steps)
-    for (const RegisterNode::RunningStep& step : *report.running_steps) note_running_step(state, step.job, step.slot);
+    for (const RegisterNode::RunningStep& step : *report.running_steps) note_running_step(state, *known, step.job, step.slot);
   const bool woke = known->asleep();
   const std::vector<JobId> lost = lost_jobs(state, *known, report);
   const bool rebooted =

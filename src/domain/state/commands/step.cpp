@@ -180,6 +180,9 @@ Reply apply_to(ClusterState& state, const EndStep& command) {
     }
     // A report that came before is not counted again.
     is_news = changed.ended.size() > ended_before;
+    if (is_news && state.format >= model::kSafeDefaults)
+      changed.end_time = std::max(
+          {changed.end_time, changed.start_time, command.ended_at ? std::min(command.ended_at, state.now) : state.now});
     if (command.usage && state.settings.accounting && is_news)
       changed.usage = with_usage(changed.usage, *command.usage);
     over = changed.ended.size() == nodes;

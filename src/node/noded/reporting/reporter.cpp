@@ -14,6 +14,7 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "model/job_state.hpp"
+#include "noded/reporting/late_report.hpp"
 #include "noded/context/scripts.hpp"
 #include "noded/reporting/job_requeue.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
@@ -220,11 +221,12 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
          {"step", exec::step_file_name(state.key.step_id)},
          {"status", state.end ? state.end->wait_status : SIGKILL},
          {"slurm_rc", state.end ? state.end->slurm_rc : 0}});
+    const TimeS end = state.end ? state.end->ended_at : TimeS{};
     auto asking =
-        batch ? self.ask_while_wanted(job, Outgoing::of(wire::MsgType::REQUEST_COMPLETE_BATCH_SCRIPT,
-                                                        batch_completion(state, self.node_.setup.facts.node_name,
-                                                                         self.node_.tres.list())))
-              : self.report_step(job, step_completion(state, self.node_.tres.list()));
+        batch ? self.ask_while_wanted(job, with_end_delay(wire::MsgType::REQUEST_COMPLETE_BATCH_SCRIPT,
+                                                          batch_completion(state, self.node_.setup.facts.node_name,
+                                                                           self.node_.tres.list()), end))
+              : self.report_step(job, step_completion(state, self.node_.tres.list()), end);
     const std::uint32_t code = (co_await asking).value_or(0);
     if (code != 0 && code != static_cast<std::uint32_t>(Errc::already_done) &&
         code != static_cast<std::uint32_t>(Errc::invalid_job_id)) {
@@ -254,17 +256,18 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
   job->changed.notify();
 }
 
-io::Task<std::optional<std::uint32_t>> Reporter::report_step(NodeJobPtr job, wire::StepComplete report) {
-  auto delivering = step_reports_.deliver(report);
+io::Task<std::optional<std::uint32_t>> Reporter::report_step(NodeJobPtr job, wire::StepComplete report, TimeS end) {
+  auto delivering = step_reports_.deliver(report, end);
   const auto code = co_await delivering;
   if (code) co_return *code;
-  auto asking = ask_while_wanted(job, Outgoing::of(wire::MsgType::REQUEST_STEP_COMPLETE, std::move(report)));
+  auto asking = ask_while_wanted(job, with_end_delay(wire::MsgType::REQUEST_STEP_COMPLETE, std::move(report), end));
   co_return co_await asking;
 }
 
 io::Task<Result<std::uint32_t>> Reporter::pass_on(NodeJobPtr job, wire::StepComplete report) {
   ++job->reports;
-  auto delivering = step_reports_.deliver(std::move(report));
+  const TimeS end = wire::delayed_end(report.jobacct, io::now());
+  auto delivering = step_reports_.deliver(std::move(report), end);
   auto code = co_await delivering;
   --job->reports;
   job->changed.notify();

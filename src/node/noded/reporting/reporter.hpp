@@ -77,7 +77,7 @@ class Reporter {
                                std::string directory);
   /// Drains the node if the step has failed through its fault. True if the step was a script that now runs elsewhere.
   io::Task<bool> handle_fault(NodeJobPtr job, exec::StepState state);
-  io::Task<std::optional<std::uint32_t>> report_step(NodeJobPtr job, wire::StepComplete report);
+  io::Task<std::optional<std::uint32_t>> report_step(NodeJobPtr job, wire::StepComplete report, TimeS end = {});
   static io::Task<void> report_again(Reporter& self, NodeJobPtr job);
   static io::Task<void> report_never_started(Reporter& self, NodeJobPtr job, std::string directory, std::string note);
   /// flags: of JobRequeue.

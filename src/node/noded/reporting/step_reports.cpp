@@ -6,6 +6,7 @@
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
 #include "io/timer.hpp"
+#include "noded/reporting/late_report.hpp"
 #include "noded/supervisors/step_accounting.hpp"
 
 namespace flurm::noded {
@@ -59,7 +60,7 @@ bool StepReports::all_here(const Key& step) const {
   return job->ended_ranks[step.step].size() > tree_place(state->node_rank, state->node_count).below;
 }
 
-io::Task<Result<std::uint32_t>> StepReports::deliver(wire::StepComplete report) {
+io::Task<Result<std::uint32_t>> StepReports::deliver(wire::StepComplete report, TimeS end) {
   const Key step{report.step_id.job_id.v, {report.step_id.step_id, report.step_id.step_het_comp}};
   if (const NodeJobPtr job = node_.jobs.find(step.job_id)) {
     auto& ended = job->ended_ranks[step.step];
@@ -69,6 +70,7 @@ io::Task<Result<std::uint32_t>> StepReports::deliver(wire::StepComplete report) 
   const auto known = groups_.find(step);
   const auto group = known == groups_.end() ? std::make_shared<Group>(node_.loop) : known->second;
   group->reports.push_back(std::move(report));
+  group->last_end = std::max(group->last_end, end ? end : io::now());
   if (known == groups_.end()) {
     groups_[step] = group;
     io::spawn(gather(step));
@@ -96,7 +98,7 @@ io::Task<void> StepReports::gather(Key step) {
   const std::string above = state ? state->node_above : "";
   Result<std::uint32_t> answer = 0u;
   for (wire::StepComplete& report : merge_reports(std::move(group->reports))) {
-    auto sending = send(above, std::move(report));
+    auto sending = send(above, std::move(report), group->last_end);
     auto code = co_await sending;
     if (!code || *code != 0) answer = std::move(code);
   }
@@ -104,8 +106,8 @@ io::Task<void> StepReports::gather(Key step) {
   group->changed.notify();
 }
 
-io::Task<Result<std::uint32_t>> StepReports::send(std::string above, wire::StepComplete report) {
-  const Outgoing message = Outgoing::of(wire::MsgType::REQUEST_STEP_COMPLETE, std::move(report));
+io::Task<Result<std::uint32_t>> StepReports::send(std::string above, wire::StepComplete report, TimeS end) {
+  const Outgoing message = with_end_delay(wire::MsgType::REQUEST_STEP_COMPLETE, std::move(report), end);
   for (std::uint64_t pause_ms = kFirstPauseMs; !above.empty() && pause_ms <= kLastPauseMs; pause_ms *= 2) {
     auto asking = node_.nodes.ask(above, message);
     const auto code = co_await asking;

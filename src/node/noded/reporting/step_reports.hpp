@@ -29,13 +29,14 @@ class StepReports {
   explicit StepReports(NodeContext& node) : node_(node) {}
 
   /// From this node, or one below it. Returns the answer of the controller; 0 where the node above took it. Errors: of
-  /// the connection to the controller.
-  io::Task<Result<std::uint32_t>> deliver(wire::StepComplete report);
+  /// the connection to the controller. `end`: when the last of its nodes ended.
+  io::Task<Result<std::uint32_t>> deliver(wire::StepComplete report, TimeS end);
 
  private:
   struct Group {
     explicit Group(io::Loop& loop) : changed(loop) {}
     std::vector<wire::StepComplete> reports;
+    TimeS last_end;
     std::optional<Result<std::uint32_t>> answer;
     Condition changed;
   };
@@ -49,7 +50,7 @@ class StepReports {
   const exec::StepState* state_of(const Key& step) const;
   bool all_here(const Key& step) const;
   io::Task<void> gather(Key step);
-  io::Task<Result<std::uint32_t>> send(std::string above, wire::StepComplete report);
+  io::Task<Result<std::uint32_t>> send(std::string above, wire::StepComplete report, TimeS end);
 
   NodeContext& node_;
   std::map<Key, std::shared_ptr<Group>> groups_;

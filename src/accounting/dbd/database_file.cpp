@@ -1,0 +1,43 @@
+// dbd/database_file.cpp — see database_file.hpp.
+#include "dbd/database_file.hpp"
+
+#include <filesystem>
+#include <vector>
+
+#include "exec/fd.hpp"
+#include "fmt/ranges.h"
+#include "store/migrations.hpp"
+
+namespace flurm::dbd {
+namespace {
+
+std::vector<std::string> marker_paths(const store::Place& place, const std::string& log_file) {
+  if (place.kind != store::Place::Kind::sqlite) return {};
+  const std::string name = "." + std::filesystem::path(place.path).filename().string() + ".used";
+  std::vector<std::string> paths{std::filesystem::path(place.path).replace_filename(name)};
+  std::error_code missing;
+  if (std::filesystem::is_regular_file(log_file, missing))
+    if (std::string other = std::filesystem::path(log_file).replace_filename(name); other != paths.front())
+      paths.push_back(std::move(other));
+  return paths;
+}
+
+}  // namespace
+
+Result<void> check_database_file(const store::Place& place, const std::string& log_file) {
+  std::vector<std::string> markers = marker_paths(place, log_file);
+  std::erase_if(markers, [&](const std::string& marker) { return exec::read_small_file(marker) != place.path; });
+  if (markers.empty()) return {};
+  if (const auto schema = store::schema_versions(place); !schema || schema->found != 0) return {};
+  return fail(Errc::einval,
+              "the accounting database {} is missing or empty, but has been in use: mount its volume or restore it. "
+              "To begin with an empty database, remove {}",
+              place.path, fmt::join(markers, " and "));
+}
+
+void mark_database_file(const store::Place& place, const std::string& log_file) {
+  for (const std::string& marker : marker_paths(place, log_file))
+    if (exec::read_small_file(marker) != place.path) std::ignore = exec::replace_file(marker, place.path, 0644);
+}
+
+}  // namespace flurm::dbd
