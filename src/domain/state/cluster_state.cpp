@@ -251,6 +251,8 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("node_checks_since", s.node_checks_since, codec::since(model::kJudgesNodes));
   ar("goodput", s.goodput, codec::since(model::kJudgesNodes));
   ar("lineage", s.lineage, codec::since(model::kSafeDefaults));
+  ar("database", s.database, codec::since(model::kSafeDefaults));
+  ar("orphaned_usage", s.orphaned_usage, codec::since(model::kSafeDefaults));
 }
 
 std::string ClusterState::licenses() const {

@@ -91,6 +91,7 @@ constexpr std::array kCommandTable = {
     declare<BeginTerm>("BeginTerm", model::kSafeDefaults),
     declare<ContradictState>("ContradictState", model::kSafeDefaults),
     declare<AcceptState>("AcceptState", model::kSafeDefaults),
+    declare<SetDatabase>("SetDatabase", model::kSafeDefaults),
 };
 
 consteval bool declares_every_command() {

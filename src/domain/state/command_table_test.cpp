@@ -85,6 +85,7 @@ constexpr std::string_view kGoldenCommands = R"(
 72 BeginTerm 22
 73 ContradictState 22
 74 AcceptState 22
+75 SetDatabase 22
 )";
 
 struct ReleasedCommands {

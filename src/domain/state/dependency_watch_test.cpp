@@ -89,6 +89,7 @@ void check_indexes(const ClusterState& state) {
              all.good && one.good,
              all.staged_out && one.staged_out};
     }
+    all.good = all.good && !has_failed_task(state, id);  // which may have no record
     ASSERT_EQ(progress_of_array(state, id), all) << id.v;
     const model::Job* job = state.pending.find(id.v);
     if (!job) continue;

@@ -79,8 +79,9 @@ TEST(Lineage, a_contradiction_is_stored_until_an_administrator_accepts_the_state
   EXPECT_EQ(right.run(ContradictState{evidence}).code, Errc::already_done);
   EXPECT_FALSE(right.state.lineage.is_contradicted());
 
-  old.run(ContradictState{evidence});
   old.run(BeginTerm{.token = 8});
+  ASSERT_EQ(old.run(ContradictState{evidence}).code, Errc::success);
+  old.run(BeginTerm{.token = 9});
   old.state = *load(save(old.state));
   EXPECT_EQ(old.state.lineage.contradicted_by, "n2");
   old.run(AcceptState{});  // by a clock that is behind the stamp's

@@ -157,12 +157,12 @@ TEST_F(PreemptTest, grace_does_not_prolong_and_a_new_limit_does_not_save) {
   EXPECT_EQ(w.at(low).time_limit, 600u);
 }
 
-TEST_F(PreemptTest, a_job_that_ends_in_its_grace_time_has_just_ended) {
+TEST_F(PreemptTest, a_job_that_ends_in_its_grace_time_has_been_preempted) {
   give_grace(60);
   const JobId low = running(), high = waiting();
   preempt(low, high);
   w.finish(low);
-  EXPECT_EQ(w.shown(low), "COMPLETED");
+  EXPECT_EQ(w.shown(low), "PREEMPTED");
 }
 
 TEST_F(PreemptTest, its_own_signal_instead_of_sigterm) {

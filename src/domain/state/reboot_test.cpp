@@ -117,7 +117,8 @@ TEST(Reboot, one_that_does_not_come_back_is_down) {
   EXPECT_TRUE(w.n1().has(node_flag::reboot_issued));
   w.now = w.now + 1;
   w.tick();
-  EXPECT_FALSE(w.n1().has(node_flag::reboot_issued | node_flag::drain));
+  EXPECT_FALSE(w.n1().has(node_flag::reboot_issued));
+  EXPECT_TRUE(w.n1().has(node_flag::drain)) << "until a late registration completes the reboot";
   EXPECT_EQ(w.n1().base, model::NodeBase::down);
   EXPECT_TRUE(w.n1().reason.ends_with("reboot timed out")) << w.n1().reason;
 }

@@ -245,8 +245,11 @@ TEST(Requeue, a_job_that_can_never_be_launched_is_held_in_the_end) {
     EXPECT_EQ(w.at(id).reason, i < 5 ? JobReason::begin_time : JobReason::max_requeue) << i;
     w.now = w.now + 200;
   }
-  EXPECT_EQ(w.at(id).priority, 0u);
-  w.run(UpdateJobs{.targets = {{.job = id, .tasks = {}}}, .uid = 1000, .priority = kInfinite32});
+  UpdateJobs release{.targets = {{.job = id, .tasks = {}}}, .uid = 1000, .priority = kInfinite32};
+  w.run(release);
+  EXPECT_EQ(w.at(id).priority, 0u) << "its owner cannot release it";
+  release.by_operator = true;
+  w.run(release);
   w.start(id);
   EXPECT_EQ(w.shown(id), "RUNNING");
 }
@@ -372,8 +375,8 @@ TEST(Mail, of_an_arrays_tasks_when_asked_for) {
   EXPECT_EQ(mails(w).size(), 4u);
 }
 
-TEST(Mail, of_a_failed_job_is_not_that_of_its_end) {
-  for (const auto& [type, count] : {std::pair{bit::end, 0u}, {bit::fail, 1u}, {bit::end | bit::fail, 1u}}) {
+TEST(Mail, of_a_failed_job_is_sent_once_for_end_and_fail) {
+  for (const auto& [type, count] : {std::pair{bit::end, 1u}, {bit::fail, 1u}, {bit::end | bit::fail, 1u}}) {
     World w;
     SubmitJob submit = w.job();
     submit.request.mail_type = static_cast<std::uint16_t>(type);

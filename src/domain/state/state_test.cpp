@@ -378,6 +378,8 @@ TEST(State, invariants_hold_under_random_commands) {
   for (unsigned seed = 1; seed <= 30; ++seed) {
     std::mt19937 random(seed);
     World w(3), twin(3);
+    if (seed % 3 == 0)  // these are upgraded on the way
+      for (World* each : {&w, &twin}) each->go_back_to_format(kOldestFormat);
     std::vector<JobId> jobs;
     const bool lost_effects = seed % 2;  // every other run says of any effect that it is done
     for (int step = 0; step < 400; ++step) {
@@ -654,9 +656,10 @@ TEST(State, invariants_hold_under_random_commands) {
           for (JobId id : list) {
             const model::Job* job = w.state.job(id);
             EXPECT_TRUE(job && job->allocation);
+            memory += job->allocation->shares[0].memory_mib;
+            if (w.state.format >= kSuspendedLeaveCores && job->state.suspended() && !job->waits_turn) continue;
             EXPECT_EQ(cores & job->allocation->shares[0].cores[0], 0u);
             cores |= job->allocation->shares[0].cores[0];
-            memory += job->allocation->shares[0].memory_mib;
           }
         EXPECT_EQ(node->cores_used[0], cores);
         EXPECT_EQ(node->memory_used, memory);
