@@ -44,7 +44,8 @@ void DataLoss::take_images() {
 
 std::string DataLoss::hit_controller(Controller& victim) {
   World& world = World::the();
-  if (imaged_at_ == 0 || world.now() < imaged_at_ + kSecond || !std::ranges::all_of(founders_, is_identified)) return {};
+  if (imaged_at_ == 0 || world.now() < imaged_at_ + kSecond || !std::ranges::all_of(founders_, is_identified))
+    return {};
   // Without copies, the others must have the whole log, which only the first loss ensures.
   if (founders_.size() > 2 && std::exchange(has_hit_controller_, true)) return {};
   victim.kill(true);
@@ -73,7 +74,10 @@ std::string DataLoss::hit_node(Node& node) {
   const std::uint64_t dice = World::the().random().between(0, 2);
   if (dice == 2 && node.has_jobs()) return {};  // they would be another cluster's
   node.set_stamp(dice == 0 ? "" : dice == 1 ? stamps_.at(&node) : "flurm-cluster 1 1 999999 9999999999");
-  return fmt::format("the stamp of {} is {}", node.name(), dice == 0 ? "lost" : dice == 1 ? "aged" : "another cluster's");
+  return fmt::format("the stamp of {} is {}", node.name(),
+                     dice == 0   ? "lost"
+                     : dice == 1 ? "aged"
+                                 : "another cluster's");
 }
 
 std::string DataLoss::replace_all() {

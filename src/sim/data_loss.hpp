@@ -18,7 +18,8 @@ class DataLoss {
 
   /// Keeps an image of every disk, unless there is one. It waits for a cluster that has its identity.
   void take_images();
-  /// Stops `victim` and damages its data directory, if the cluster must survive that now. Returns what it did, or nothing.
+  /// Stops `victim` and damages its data directory, if the cluster must survive that now. Returns what it did, or
+  /// nothing.
   std::string hit_controller(Controller& victim);
   /// The same for a node's stamp.
   std::string hit_node(Node& node);

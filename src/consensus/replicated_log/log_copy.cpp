@@ -158,7 +158,8 @@ void LogCopy::finish(const Result<void>& result) {
 
 LogCopy::Job LogCopy::next_job(const raft::Core& core, const Identity& identity) {
   if (!files_->log) {
-    // If the directory is gone while this one continues alone, it may be an empty mount point that the other cannot see.
+    // If the directory is gone while this one continues alone, it may be an empty mount point that the other cannot
+    // see.
     const bool may_create = options_.shared.other_copy.empty() || !continues_alone(core, options_.self);
     return [identity, may_create](Files& files) { return files.open(identity, may_create); };
   }

@@ -28,7 +28,7 @@ class Network : public std::enable_shared_from_this<Network> {
     raft::MemberId self = 0;
     std::uint64_t retry_ms = 0;  ///< between two tries to reach a member
     std::function<void(raft::Message)> receive{};
-    std::function<void()> received_all{};  ///< after the messages that came together
+    std::function<void()> received_all{};                 ///< after the messages that came together
     std::function<std::optional<Identity>()> identity{};  ///< as Log::identity()
   };
   static std::shared_ptr<Network> start(io::Loop& loop, Transport& transport, const raft::Core& core, Options options);

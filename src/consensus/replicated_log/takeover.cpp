@@ -1,6 +1,6 @@
 // replicated_log/takeover.cpp — see takeover.hpp.
-#include "raft/skipped_terms.hpp"
 #include "replicated_log/takeover.hpp"
+#include "raft/skipped_terms.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -109,7 +109,8 @@ void Takeover::look(const raft::Core& core, const Identity& identity, bool leads
   if (is_busy_ || now_ms < beat_at_ms_) return;
   beat_at_ms_ = now_ms + kHeartbeatMs;
   term_ = std::max(term_, core.term());  // which withdraws an announcement that led to no takeover
-  const bool can_lead = continues_alone(core, options_.self) && !raft::supersedes(other_.term, core.entries().last_term());
+  const bool can_lead =
+      continues_alone(core, options_.self) && !raft::supersedes(other_.term, core.entries().last_term());
   const bool was_stuck = is_stuck_;
   is_stuck_ = !leads && !can_lead && core.members().list.size() == 2 && core.role() != raft::Role::failed &&
               !follows_other(core, options_);

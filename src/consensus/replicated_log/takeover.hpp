@@ -1,9 +1,9 @@
 // replicated_log/takeover.hpp — lets one of two members go on from the other's copy when that one is lost.
 //
-// Each writes a heartbeat with its term into the shared directory. One that can neither lead nor follow, and sees the other's
-// heartbeat stand still, announces a much higher term and then reads the other's copy. The other reads the announcement
-// after each write to its copy, and before it commits. So every committed entry is in what the first one reads, however
-// slow either is: the timeouts only keep two running members from taking turns.
+// Each writes a heartbeat with its term into the shared directory. One that can neither lead nor follow, and sees the
+// other's heartbeat stand still, announces a much higher term and then reads the other's copy. The other reads the
+// announcement after each write to its copy, and before it commits. So every committed entry is in what the first one
+// reads, however slow either is: the timeouts only keep two running members from taking turns.
 #pragma once
 #include <cstdint>
 #include <functional>

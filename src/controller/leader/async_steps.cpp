@@ -141,8 +141,7 @@ io::Task<Effects::Tried> Effects::launch_step_once(const state::Effect& effect, 
   Result<io::SharedBytes> body = co_await signing;
   Result<Errc> code = body ? Result<Errc>() : fail(body.error());
   if (body) {
-    auto sending = delivery_.order(node, wire::MsgType::REQUEST_LAUNCH_TASKS, std::move(*body),
-                                   step->protocol_version);
+    auto sending = delivery_.order(node, wire::MsgType::REQUEST_LAUNCH_TASKS, std::move(*body), step->protocol_version);
     code = co_await sending;
   }
   if (!code) {

@@ -49,8 +49,8 @@ rpc::CallOptions Delivery::node_options() const {
 
 io::Task<Result<Errc>> Delivery::order(const model::Node& node, wire::MsgType type, io::SharedBytes body,
                                        std::uint16_t version) {
-  return send_order(node_address(node), runs_slurmd(node) ? std::nullopt : std::optional(node.id), type, std::move(body),
-                    version);
+  return send_order(node_address(node), runs_slurmd(node) ? std::nullopt : std::optional(node.id), type,
+                    std::move(body), version);
 }
 
 io::Task<Result<Errc>> Delivery::send_order(rpc::Address node, std::optional<model::NodeId> id, wire::MsgType type,

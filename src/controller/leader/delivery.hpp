@@ -43,7 +43,8 @@ class Delivery {
 
   /// An order to a node's daemon: its return code, or why there is none. The message may arrive twice.
   /// A node whose stamp contradicts the state gets none, as if it were unreachable.
-  io::Task<Result<Errc>> order(const model::Node& node, wire::MsgType type, io::SharedBytes body, std::uint16_t version);
+  io::Task<Result<Errc>> order(const model::Node& node, wire::MsgType type, io::SharedBytes body,
+                               std::uint16_t version);
   template <class M>
   io::Task<Result<Errc>> order(const model::Node& node, wire::MsgType type, const M& message) {
     const std::uint16_t version = node_version(node);
@@ -84,8 +85,8 @@ class Delivery {
   std::uint32_t node_user_;
   UnansweredOrders unanswered_;
   NodeStamps stamps_{context_, [this](const model::Node& node, std::string body) {
-                       return courier_.call(node_address(node), wire::kClusterStamp, std::move(body), node_version(node),
-                                            node_options());
+                       return courier_.call(node_address(node), wire::kClusterStamp, std::move(body),
+                                            node_version(node), node_options());
                      }};
   io::Gate node_gate_;
   io::FairGate client_gate_;  // a client that its user has stopped keeps its place for seconds

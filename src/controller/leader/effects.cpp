@@ -288,8 +288,7 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
   if (const bool is_stopped = co_await checking; is_stopped) co_return Tried{};  // the next try closes the effect
   Result<Errc> answered = fail(Errc::error);
   if (body) {
-    auto ordering =
-        delivery_.order(*node, wire::MsgType::REQUEST_BATCH_JOB_LAUNCH, std::move(*body), version);
+    auto ordering = delivery_.order(*node, wire::MsgType::REQUEST_BATCH_JOB_LAUNCH, std::move(*body), version);
     answered = co_await ordering;
   } else {
     answered = std::unexpected(body.error());
@@ -397,8 +396,7 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = body ? Result<Errc>(Errc::success) : Result<Errc>(std::unexpected(body.error()));
   if (body) {
-    auto ordering =
-        delivery_.order(*node, wire::MsgType::REQUEST_LAUNCH_PROLOG, std::move(*body), version);
+    auto ordering = delivery_.order(*node, wire::MsgType::REQUEST_LAUNCH_PROLOG, std::move(*body), version);
     answered = co_await ordering;
   }
   if (answered && *answered == Errc::node_credential_revoked && refusals < kRevokedTries) {

@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::uint64_t kVerdictMs = 3000, kRenewalMs = 2000, kSurveyMs = 1000, kWithoutStampsMs = 600'000;
 constexpr std::size_t kSurveyWidth = 32;
-constexpr const char* kForeignJobs = "Runs jobs that this cluster did not start; 'flurm cluster accept-state' terminates them";
+constexpr const char* kForeignJobs =
+    "Runs jobs that this cluster did not start; 'flurm cluster accept-state' terminates them";
 
 io::Task<> drain_foreign_node(ControllerContext& context, std::string name) {
   const auto state = context.replica.snapshot();

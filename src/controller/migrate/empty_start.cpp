@@ -46,7 +46,8 @@ Result<void> check_older_state(const std::string& state_save_location, const std
 
 }  // namespace
 
-Result<void> check_slurms_jobs(const std::string& state_save_location, const std::vector<std::string>& log_directories) {
+Result<void> check_slurms_jobs(const std::string& state_save_location,
+                               const std::vector<std::string>& log_directories) {
   const auto is_of_log = [](const std::string& name) { return name == replog::kMarker || wal::is_log_file(name); };
   std::optional<FileTime> written;
   for (const std::string& each : log_directories)

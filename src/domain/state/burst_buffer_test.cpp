@@ -11,9 +11,7 @@ using model::BufferStep;
 
 /// A pool of 10.
 struct Buffers : testing::Test, test::World {
-  Buffers() {
-    stored(SetBufferPools{{{.name = "fast", .total = 10}}});
-  }
+  Buffers() { stored(SetBufferPools{{{.name = "fast", .total = 10}}}); }
   Reply stored(Command command) {
     Reply reply = run(decode(encode({.now = now, .command = std::move(command)}, state.format))->command);
     const std::size_t indexed = state.buffered.size();

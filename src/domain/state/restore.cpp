@@ -206,7 +206,8 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
   else if (!state.migration.beside_slurm() || state.migration.first_job_id != 0)
     skip_job_ids(state, 0);
   apply_to(state, UseFormat{std::min(options.format, model::kSafeDefaults)});
-  if (state.format >= model::kSafeDefaults) state.lineage = {.origin = (state_hash(state) + (options.holds ? 2 : 0)) | 1};
+  if (state.format >= model::kSafeDefaults)
+    state.lineage = {.origin = (state_hash(state) + (options.holds ? 2 : 0)) | 1};
   state.sign_ins = {};  // some may have ended since the backup
   audit_restore(state);
   const bool reconciles = state.format >= kReconcilesRestores;

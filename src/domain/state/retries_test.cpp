@@ -11,7 +11,6 @@ namespace {
 using model::Outcome;
 
 struct RetryWorld : test::World {
-
   JobId running(std::uint16_t retries, std::uint8_t causes = model::retry_on::all, std::uint16_t warn_time = 0) {
     SubmitJob submit = job();
     submit.request.retry_count = retries;

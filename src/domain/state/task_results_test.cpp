@@ -12,7 +12,6 @@ constexpr std::uint32_t kTaskFails = 1 << 8;
 
 class PurgedTasks : public testing::Test {
  protected:
-
   void purge() {
     w.now = w.now + w.state.settings.min_job_age_s;
     w.run(Tick{});

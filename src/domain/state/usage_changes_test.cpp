@@ -14,7 +14,6 @@ namespace {
 struct Tree : test::World {
   static constexpr std::uint32_t kLast = 9;
 
-
   /// Gives them random parents in one command.
   void shuffle(std::mt19937& chance, bool whole) {
     std::vector<std::uint32_t> order = {1, 2, 3, 4, 5, 6, 7, 8, kLast};
