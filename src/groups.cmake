@@ -4,7 +4,7 @@ flurm_group(slurm USES common LIBRARIES wire auth rpc state_files)
 flurm_group(domain USES common slurm LIBRARIES model conf recovery acct acct_wire federation state sched translate admission
   state_convert workload simulator)
 flurm_group(consensus USES common slurm LIBRARIES raft wal raft_driver libraft_compat replicated_log transport)
-flurm_group(startup USES common slurm domain consensus LIBRARIES daemon config_loader path_check)
+flurm_group(startup USES common slurm domain consensus LIBRARIES daemon path_check config_loader)
 
 # These four do not use each other, so that each daemon can replace its Slurm counterpart alone.
 flurm_group(controller USES common slurm domain consensus startup

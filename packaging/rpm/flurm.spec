@@ -122,6 +122,7 @@ mv %{buildroot}/etc/logrotate.d %{buildroot}%{_datadir}/doc/flurm/examples/
 
 # An installation neither enables nor starts a unit. An upgrade makes a running daemon use the new program.
 %define exit_unless_active() systemctl daemon-reload 2>/dev/null && systemctl --quiet is-active %1.service || exit 0
+%define check_configuration() systemd-run --quiet --wait --pipe --collect -p EnvironmentFile=-/etc/sysconfig/%2 -p EnvironmentFile=-/etc/flurm/flurm.env /bin/sh -c 'exec %{_sbindir}/%1 -T $%3 $%4' </dev/null >/dev/null
 %define stop_on_removal() [ "$1" != 0 ] || systemctl disable --now %1.service 2>/dev/null || :
 %define reload_on_removal [ "$1" != 0 ] || systemctl daemon-reload 2>/dev/null || :
 
@@ -155,10 +156,16 @@ flurm upgrade --controller "${name:-$(uname -n | cut -d. -f1)}" || :
 
 %posttrans -n flurmnd
 %exit_unless_active flurmnd
+if [ -e /etc/slurm/slurm.conf ]; then
+%check_configuration flurmnd slurmd SLURMD_OPTIONS FLURMND_OPTIONS
+[ $? = 0 ] || echo "flurmnd upgrades only if it accepts the configuration. Correct it, then run 'flurm upgrade --node NAME'." >&2
+fi
 systemctl kill --kill-who=main --signal=USR1 flurmnd.service || :
 
 %posttrans -n flurmdbd
 %exit_unless_active flurmdbd
+%check_configuration flurmdbd slurmdbd SLURMDBD_OPTIONS FLURMDBD_OPTIONS
+[ $? = 0 ] || { echo "The old flurmdbd keeps running. Correct the error above, then run 'systemctl restart flurmdbd'." >&2; exit 0; }
 systemctl restart flurmdbd.service || :
 
 %preun

@@ -15,6 +15,7 @@
 #include "cli/local_conf.hpp"
 #include "cli/local_federation.hpp"
 #include "cli/processes.hpp"
+#include "conf/flurm_conf.hpp"
 #include "conf/slurm_conf.hpp"
 #include "exec/fd.hpp"
 #include "exec/new_file.hpp"
@@ -128,6 +129,8 @@ Result<void> write_conf(const Layout& layout, const Settings& settings, bool run
   std::vector<conf::Diagnostic> problems;
   auto read = [](const std::string& path) { return exec::read_file(path, conf::kConfTextMax); };
   auto good = conf::parse_slurm_conf(text, layout.slurm_conf(), read, problems);
+  const std::string own_extra = exec::read_file(layout.dir + "/etc/flurm.extra", conf::kConfTextMax).value_or("");
+  conf::apply_waivers(conf::parse_exemptions(own_extra, {}), problems);
   for (const conf::Diagnostic& problem : problems) std::fprintf(stderr, "%s\n", conf::to_string(problem).c_str());
   const auto old = exec::read_file(layout.slurm_conf(), conf::kConfTextMax);
   if (running && old && !asked) return {};
@@ -139,7 +142,7 @@ Result<void> write_conf(const Layout& layout, const Settings& settings, bool run
   if (!good) return fail(Errc::einval, "{} cannot be used: see the errors above", layout.slurm_conf());
   const std::string flurm_text = local_flurm_conf(layout, settings) +
                                  "# `flurm local up` overwrites this file. Put your own lines in flurm.extra.\n" +
-                                 exec::read_file(layout.dir + "/etc/flurm.extra", conf::kConfTextMax).value_or("");
+                                 own_extra;
   FLURM_TRY_VOID(exec::replace_file(layout.flurm_conf(), flurm_text, 0644));
   if (!settings.dbd) return {};
   const std::string dbd_extra = exec::read_file(layout.dir + "/etc/slurmdbd.extra", conf::kConfTextMax).value_or("");

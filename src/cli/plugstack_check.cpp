@@ -7,7 +7,7 @@
 #include <cstring>
 #include <set>
 
-#include "cli/helper_program.hpp"
+#include "exec/helper_program.hpp"
 #include "exec/plugstack.hpp"
 #include "exec/program.hpp"
 
@@ -17,7 +17,7 @@ namespace {
 /// As spank::check_plugin(), in a process of its own.
 Result<std::string> try_plugin(const std::string& path) {
   if (access(path.c_str(), R_OK) != 0) return fail(exec::kPluginFailed, "{}", std::strerror(errno));
-  const std::string loader = helper_program("flurmspank");
+  const std::string loader = exec::helper_program("flurmspank");
   if (loader.empty()) return "";
   FLURM_TRY(const std::string line, exec::try_program(loader, {"check", path}, exec::plugin_environment()));
   std::string detail = line.substr(line.find(' ') + 1);
@@ -32,7 +32,7 @@ void check_plugstack(const std::string& file, const std::string& plugin_dir, std
   std::vector<std::string> problems;
   const auto entries = exec::read_plugstack(file, problems);
   if (!entries) return conf::Report{out, file, 0}.error("", entries.error().text);
-  for (const std::string& problem : problems) conf::Report{out, file, 0}.warning("", problem);
+  for (const std::string& problem : problems) conf::Report{out, file, 0}.critical("", problem);
   const std::string directories = plugin_dir.empty() ? exec::default_plugin_dir() : plugin_dir;
   std::set<std::string> seen;
   for (const exec::PlugstackEntry& entry : *entries) {

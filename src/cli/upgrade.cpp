@@ -16,6 +16,7 @@
 #include "conf/config.hpp"
 #include "exec/fd.hpp"
 #include "exec/process_handle.hpp"
+#include "exec/program.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -71,6 +72,24 @@ bool runs_flurmnd(int pid) {
   return !error && program.filename().string().starts_with("flurmnd");
 }
 
+/// The daemon makes the same check, but can only log why it refuses.
+Result<void> check_with_new_flurmnd(int pid, const UpgradeOptions& options) {
+  constexpr std::string_view kReplaced = " (deleted)";
+  std::error_code error;
+  std::string program = std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), error);
+  if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
+  // Root must not run the program of another user's process.
+  struct stat process{};
+  if (stat(fmt::format("/proc/{}", pid).c_str(), &process) != 0 || process.st_uid != geteuid()) return {};
+  FLURM_TRY(const std::string slurm_conf, slurm_conf_path(options.local_dir));
+  std::vector<std::string> environment;  // the daemon's, with its FLURM_ variables
+  const std::string block = exec::read_file(fmt::format("/proc/{}/environ", pid), conf::kConfTextMax).value_or("");
+  for (const std::string_view entry : conf::split_list(block, {"\0", 1})) environment.emplace_back(entry);
+  const auto checked = exec::try_program(program, {"-T", "-f", slurm_conf, "-N", options.node}, environment);
+  if (!checked) return fail(Errc::einval, "node {} was not upgraded: {}", options.node, checked.error().text);
+  return {};
+}
+
 bool same_time(const timespec& a, const timespec& b) { return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec; }
 
 }  // namespace
@@ -86,6 +105,7 @@ Result<void> upgrade_node(const UpgradeOptions& options) {
   const std::string pid_file = conf::expand_node_path(config.slurmd_pidfile, *node);
   FLURM_TRY(const std::string text, exec::read_file(pid_file, 64));
   const int pid = std::atoi(text.c_str());
+  if (runs_flurmnd(pid)) FLURM_TRY_VOID(check_with_new_flurmnd(pid, options));
   const auto before = written_at(pid_file);
   const auto begin = Clock::now();
   const auto daemon = exec::ProcessHandle::open(pid);

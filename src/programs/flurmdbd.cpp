@@ -37,7 +37,8 @@ std::string default_config() {
 }
 
 /// Every option of slurmdbd 22.05 to 26.05, and ours.
-flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, bool& tell_schema, std::string& unit) {
+flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, bool& tell_schema, bool& checks,
+                                        std::string& unit) {
   using Value = flurm::daemon::Option::Value;
   flurm::daemon::CommandLine line{.program = "flurmdbd",
                                   .version = fmt::format("slurm {}", flurm::wire::slurm_version()),
@@ -56,6 +57,9 @@ flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, boo
         .takes = Value::attached,
         .value = "CLUSTER",
         .help = "ignored: flurmdbd has no lft and rgt values of associations to reset"},
+       {.letter = 'T',
+        .help = "check the configuration and exit",
+        .act = [&](const std::string&) { checks = true; }},
        {.letter = 'u',
         .help = "print the database schema version and exit, with status 1 if the next start will change it",
         .act = [&](const std::string&) { tell_schema = true; }},
@@ -130,10 +134,16 @@ int main(int argc, char** argv) {
   flurm::daemon::take_notify_socket();
   flurm::dbd::ServiceOptions options;
   options.config_file = default_config();
-  bool tell_schema = false;
+  bool tell_schema = false, checks = false;
   std::string unit;
-  if (const auto status = flurm::daemon::parse(command_line(options, tell_schema, unit), argc, argv)) return *status;
+  if (const auto status = flurm::daemon::parse(command_line(options, tell_schema, checks, unit), argc, argv))
+    return *status;
   options.config_file = std::filesystem::absolute(options.config_file).string();
+  if (checks) {
+    const auto checked = flurm::dbd::check_service(options);
+    if (!checked) std::fprintf(stderr, "flurmdbd: %s\n", checked.error().text.c_str());
+    return checked ? 0 : 1;
+  }
   if (tell_schema) {
     const auto news = flurm::dbd::tell_schema(options);
     std::fprintf(news ? stdout : stderr, "%s\n", news ? news->text.c_str() : news.error().text.c_str());

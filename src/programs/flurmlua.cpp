@@ -1,5 +1,5 @@
-// programs/flurmlua.cpp — runs job_submit.lua for flurmctld, which asks on standard input (jobsubmit/messages.hpp):
-// flurmlua SCRIPT CLUSTER_NAME. With a FOLDER behind these it calls one function of burst_buffer.lua
+// programs/flurmlua.cpp — runs job_submit.lua or jobcomp.lua for flurmctld, which asks on standard input
+// (jobsubmit/messages.hpp): flurmlua SCRIPT CLUSTER_NAME. With a FOLDER behind these it calls one function of burst_buffer.lua
 // (jobsubmit/buffer_call.hpp). `flurmlua --check SCRIPT` prints "ok" or a syntax error, for flurm config check.
 #include <fcntl.h>
 #include <sys/prctl.h>
@@ -73,9 +73,12 @@ std::string variable_value(const char* name) {
   return value ? value : "";
 }
 
-lua::Dialect dialect_of_environment() {
+lua::Dialect dialect_of_environment(std::string_view script) {
+  const std::string version = variable_value(jobsubmit::kLuaVersionVariable);
+  const bool is_unknown = version == jobsubmit::kUnknownLuaVersion;
   const std::string form = variable_value(jobsubmit::kGresFormVariable);
-  return {.floats = variable_value(jobsubmit::kLuaVersionVariable) != "compatible",
+  return {.floats = version != "compatible" && !is_unknown,
+          .refuses_execute = is_unknown && !script.ends_with(jobsubmit::kCompletionScript),
           .slash = form == "auto" ? std::nullopt : std::optional(form == "slash"),
           .site_has_slash = [] {
             static const unsigned release = site::clients_release(variable_value("SLURM_CONF"));
@@ -133,7 +136,7 @@ int main(int argc, char** argv) {
   // Programs that the script starts must not read the controller's requests.
   controller_socket = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3);
   if (controller_socket < 0 || !std::freopen("/dev/null", "r", stdin)) return 1;
-  lua::dialect() = dialect_of_environment();
+  lua::dialect() = dialect_of_environment(argv[1]);
   lua::Script script(argv[1], argv[2], ask_controller);
   while (const auto body = receive(jobsubmit::Kind::question)) {
     auto question = codec::unpack<jobsubmit::Question>(*body, wire::kNewestVersion);

@@ -6,6 +6,8 @@
 
 #include "base/log.hpp"
 #include "conf/options.hpp"
+#include "daemon/log_dir.hpp"
+#include "daemon/port.hpp"
 #include "exec/program.hpp"
 #include "path_check/settings.hpp"
 #include "wire/msg/persist.hpp"
@@ -40,6 +42,7 @@ conf::IncludeText includes_beside(const std::string& path) {
 Result<conf::SlurmdbdConf> parse_file(const std::string& path, std::vector<conf::Diagnostic>& diagnostics) {
   FLURM_TRY(const std::string text, read_file(path));
   auto conf = conf::parse_slurmdbd_conf(text, path, includes_beside(path), diagnostics);
+  conf::apply_waivers(daemon::read_exemptions(path), diagnostics);
   log_diagnostics(diagnostics);
   return conf;
 }
@@ -60,17 +63,38 @@ Result<conf::SlurmdbdConf> load_configuration(const std::string& path) {
 Result<Settings::Values> load_settings(const std::string& path) {
   std::vector<conf::Diagnostic> diagnostics;
   FLURM_TRY(conf::SlurmdbdConf conf, parse_file(path, diagnostics));
+  FLURM_TRY_VOID(conf::check_enforceable(diagnostics));
   FLURM_TRY(PurgeRules purge, PurgeRules::of(conf));
   std::vector<conf::Diagnostic> reported;
   const conf::Lines read = conf::read_lines(read_file(path).value_or(""), path, includes_beside(path), reported);
   auto paths = path_check::paths_of_accounting(conf, path, read.lines);
-  return Settings::Values{std::move(conf), std::move(purge), std::move(diagnostics), std::move(paths)};
+  return Settings::Values{std::move(conf), std::move(purge), std::move(diagnostics), std::move(paths),
+                          daemon::read_exemptions(path)};
 }
 
-void check_permissions(Settings::Values& values) {
-  const std::vector<path_check::Finding> findings = path_check::check_paths(values.paths, auth::this_user());
+Result<void> check_permissions(const Settings::Values& values, const auth::User& slurm_user) {
+  return path_check::require_safe_paths(values.paths, path_check::trusted_accounts(slurm_user, values.exemptions));
+}
+
+Result<Settings::Values> Settings::reread(const std::string& path) const {
+  FLURM_TRY(Values read, load_settings(path));
+  const std::vector<path_check::Finding> findings =
+      path_check::check_paths(read.paths, path_check::trusted_accounts(auth::this_user(), read.exemptions));
   path_check::log_findings(findings);
-  values.unsafe_keys = path_check::keys_of(findings);
+  {
+    std::lock_guard lock(mutex_);
+    unsafe_keys_ = path_check::keys_of(findings);
+  }
+  if (findings.empty()) return read;
+  return fail(Errc::eperm, "{}: {}", findings.front().key, path_check::advice_for(findings.front()));
+}
+
+Result<void> check_host(const conf::SlurmdbdConf& conf) {
+  if (!conf.storage_type.ends_with("/sqlite") || daemon::is_this_host(conf.dbd_host)) return {};
+  return fail(Errc::einval,
+              "DbdHost={} is not this host, which would have an SQLite database of its own; start flurmdbd there, or "
+              "correct DbdHost",
+              conf.dbd_host);
 }
 
 std::uint16_t connection_flags(const conf::SlurmdbdConf& conf) {

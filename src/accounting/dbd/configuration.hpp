@@ -30,7 +30,7 @@ class Settings {
     PurgeRules purge;
     std::vector<conf::Diagnostic> diagnostics;
     std::vector<path_check::ConfiguredPath> paths{};
-    std::vector<std::string> unsafe_keys{};  ///< set by check_permissions()
+    conf::Exemptions exemptions{};
   };
   explicit Settings(Values values) : values_(std::make_shared<const Values>(std::move(values))) {}
 
@@ -44,14 +44,26 @@ class Settings {
     values_.swap(made);
   }
 
+  /// Reads the file again, without putting it into force. Call it as SlurmUser. Errors: those of load_settings() and
+  /// check_permissions().
+  Result<Values> reread(const std::string& path) const;
+  /// The settings whose permissions made the last reread() fail.
+  std::vector<std::string> unsafe_keys() const {
+    std::lock_guard lock(mutex_);
+    return unsafe_keys_;
+  }
+
  private:
   mutable std::mutex mutex_;
   std::shared_ptr<const Values> values_;
+  mutable std::vector<std::string> unsafe_keys_;
 };
 
-/// Reads the file as load_configuration() does. Errors: io, einval (also an age that is none).
+/// Reads the file as load_configuration() does. Errors: io, einval (also for a rule that cannot be enforced).
 Result<Settings::Values> load_settings(const std::string& path);
-/// Logs the configured paths that users can change or read. Call it as SlurmUser.
-void check_permissions(Settings::Values& values);
+/// Errors: eperm (users can change a configured path or read the password, or a program cannot run).
+Result<void> check_permissions(const Settings::Values& values, const auth::User& slurm_user);
+/// Blocks on the name service. Errors: einval (the SQLite database belongs to another host).
+Result<void> check_host(const conf::SlurmdbdConf& conf);
 
 }  // namespace flurm::dbd

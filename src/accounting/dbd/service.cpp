@@ -134,7 +134,7 @@ class Rereading {
         settings_(settings),
         rollup_(rollup),
         reloader_(loop, [this, file = options.config_file, authenticator = std::move(authenticator)] {
-          return [this, read = read_files(file, *authenticator)] { apply(read); };
+          return [this, read = read_files(settings_, file, *authenticator)] { apply(read); };
         }) {}
 
   /// On the loop's thread.
@@ -146,9 +146,9 @@ class Rereading {
   void tell_ready() const { daemon::ready(fmt::format("serving on port {}", needs_.ports[0].number)); }
 
  private:
-  static Result<Settings::Values> read_files(const std::string& file, const auth::Authenticator& authenticator) {
-    FLURM_TRY(Settings::Values read, load_settings(file));
-    check_permissions(read);
+  static Result<Settings::Values> read_files(const Settings& settings, const std::string& file,
+                                             const auth::Authenticator& authenticator) {
+    FLURM_TRY(Settings::Values read, settings.reread(file));
     daemon::configure_tokens(authenticator, read.conf.auth_alt_types, read.conf.auth_alt_parameters, "");
     daemon::reread_keys(authenticator);
     return read;
@@ -265,17 +265,25 @@ Result<void> run_service(const ServiceOptions& options) {
     FLURM_TRY(slurm_user, auth::find_user(values.conf.slurm_user));
     return {};
   }));
+  FLURM_TRY_VOID(check_permissions(values, slurm_user));
+  FLURM_TRY_VOID(check_host(values.conf));
   daemon::Needs needs = needs_of(options, values.conf, slurm_user);
   needs.ports[0].host = listening_address(values.conf);
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   if (!needs.log_file.empty()) log_diagnostics(values.diagnostics);  // now also to that file
-  check_permissions(values);
   take_debug_flags(values.conf.debug_flags);
   Settings settings(std::move(values));
   auth::Users users;
   Result<void> served = serve(options, needs, settings, users);
   daemon::end(needs);
   return served;
+}
+
+Result<void> check_service(const ServiceOptions& options) {
+  FLURM_TRY(const Settings::Values values, load_settings(options.config_file));
+  FLURM_TRY(const auth::User slurm_user, auth::find_user(values.conf.slurm_user));
+  FLURM_TRY_VOID(check_permissions(values, slurm_user));
+  return check_host(values.conf);
 }
 
 Result<void> prepare_unit(const ServiceOptions& options, const std::string& unit) {

@@ -21,6 +21,9 @@ struct SchemaNews {
 /// Errors: einval (configuration), io (port, files), db_connection (the database cannot be opened).
 Result<void> run_service(const ServiceOptions& options);
 
+/// Whether run_service() would accept the configuration. Opens no database. Errors: io, einval, eperm, user_id_missing.
+Result<void> check_service(const ServiceOptions& options);
+
 /// -u: which schema the database has, and whether the next start will change that; nothing is changed here.
 /// Errors: einval (configuration), db_connection.
 Result<SchemaNews> tell_schema(const ServiceOptions& options);

@@ -114,7 +114,7 @@ Question Session::question() const {
 Session::Answer Session::answer(const rpc::Message& request) {
   // Not counted in the statistics, since clients have no name for it.
   if (request.type() == wire::kUnsafeSettings && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
-    return rc(Errc::success, fmt::format("{}", fmt::join(common_.settings.now()->unsafe_keys, ",")), request.type());
+    return rc(Errc::success, fmt::format("{}", fmt::join(common_.settings.unsafe_keys(), ",")), request.type());
   if (request.type() == wire::kAccountingStatus && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
     return tell_status(request);
   // What a former leader sent into a broken link can arrive after its successor's newer records. Only flurmctld polls;

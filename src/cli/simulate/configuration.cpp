@@ -96,6 +96,9 @@ Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::
   if (loaded.config) {
     FLURM_TRY_VOID(load_companions(files, policy_lines, scenario, loaded.diagnostics));
   }
+  // What only a daemon would have to implement makes no difference to a simulation.
+  for (conf::Diagnostic& each : loaded.diagnostics)
+    if (!each.waiver.empty() && !each.message.contains("is unknown")) conf::downgrade(each, "not simulated");
   std::string errors;
   for (const conf::Diagnostic& each : loaded.diagnostics) {
     if (each.severity == conf::Severity::error)
@@ -103,7 +106,7 @@ Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::
     else if (files.settings.empty() || !each.message.contains("set more than once"))
       warnings.push_back(conf::to_string(each));
   }
-  if (!loaded.config)
+  if (!loaded.config || !errors.empty())
     return fail(Errc::einval, "{}{} has errors:{}", files.path, files.settings.empty() ? "" : " with --set", errors);
   return scenario;
 }

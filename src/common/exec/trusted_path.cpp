@@ -17,7 +17,8 @@ namespace {
 constexpr int kPathLinksMax = 40;  // as in the kernel
 
 bool is_trusted_owner(uid_t uid, const AlsoTrusted& also_trusted) {
-  return uid == 0 || uid == also_trusted.uid || uid == geteuid();
+  return uid == 0 || uid == also_trusted.uid || uid == geteuid() ||
+         std::ranges::count(also_trusted.more_uids, uid) != 0;
 }
 
 std::unexpected<Error> unresolved(const std::string& path, int error) {
@@ -57,6 +58,7 @@ std::string why_others_can_replace(const PathStop& directory, const PathStop& en
 }  // namespace
 
 std::string why_others_can_write(const std::string& path, const struct stat& about, const AlsoTrusted& also_trusted) {
+  if (also_trusted.everybody) return {};
   if (!is_trusted_owner(about.st_uid, also_trusted)) return fmt::format("{} is owned by UID {}", path, about.st_uid);
   if ((about.st_mode & S_IWOTH) != 0) return fmt::format("{} is writable by all users", path);
   // With an access control list, these bits are the most that any of its entries grants.

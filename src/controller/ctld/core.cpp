@@ -10,6 +10,7 @@
 #include "daemon/communication.hpp"
 #include "exec/plugstack.hpp"
 #include "conf/restart_settings.hpp"
+#include "config_loader/enforcement.hpp"
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/audit/config_changes.hpp"
 #include "handlers/request_table.hpp"
@@ -104,6 +105,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
   controller_.power_save_window = flurm_conf_.power_save_window;
   controller_.web = flurm_conf_.web;
   controller_.lua = flurm_conf_.lua;
+  controller_.exemptions = flurm_conf_.exemptions;
   controller_.backfill_policy = flurm_conf_.backfill;
   controller_.retry_rules = flurm_conf_.retry_rules;
   controller_.recovery_policy = flurm_conf_.recovery_policy;
@@ -693,10 +695,14 @@ io::Task<> Core::configure_again() {
 io::Task<Result<void>> Core::reread(bool checks_books) {
   Result<LoadedConfig> loaded;
   Result<conf::FlurmConf> own;
+  conf::FlurmConf in_effect = flurm_conf_;
+  in_effect.exemptions = controller_.exemptions;
+  Result<void> enforceable;
   auto loading = io::access_file(loop_, "slurm.conf", [&] {
     loaded = load_config(controller_.config_file);
     std::vector<conf::Diagnostic> shown_at_start;
     own = site::load_flurm_conf(std::filesystem::path(controller_.config_file).replace_filename("flurm.conf"), shown_at_start);
+    if (loaded && loaded->config) enforceable = site::check_reconfiguration(*loaded, in_effect);
   });
   co_await loading;
   if (!loaded) co_return std::unexpected(loaded.error());
@@ -706,15 +712,19 @@ io::Task<Result<void>> Core::reread(bool checks_books) {
   log_diagnostics(loaded->diagnostics);
   if (!loaded->config)
     co_return fail(Errc::einval, "slurm.conf has errors; the previous configuration remains in effect");
+  if (!enforceable)
+    co_return fail(Errc::einval, "{}; the previous configuration remains in effect", enforceable.error().text);
   if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
-    if (const auto known = check_partition_qos(*loaded->config, *state->books); !known)
-      co_return fail(known.error().code, "{}; the previous configuration remains in effect", known.error().text);
+    for (const auto check : {check_partition_qos, check_denied_qos})
+      if (const auto known = check(*loaded->config, *state->books); !known)
+        co_return fail(known.error().code, "{}; the previous configuration remains in effect", known.error().text);
   if (conf::changes_identity(*controller_.config, *loaded->config))
     co_return fail(Errc::einval,
                    "a new ClusterName or SlurmUser needs a restart; the previous configuration remains in effect");
   const std::string outdated = settings_needing_restart(*config_at_start_, *loaded->config, conf::Reader::controller);
   if (!outdated.empty()) log(Level::warn, "ctld.restart_needed", {{"settings", outdated}});
   controller_.config = loaded->config;
+  controller_.exemptions = std::move(in_effect.exemptions);
   controller_.files = std::move(loaded->files);
   read_cgroup_conf();
   leader_.configure();

@@ -63,8 +63,9 @@ void PermissionMonitor::check_own_paths() {
   const Controller& c = core_.controller();
   checked_config_ = c.config;
   reconfigured_at_ = io::now();
-  own_.start([paths = path_check::paths_of_controller(*c.config, c.config_file, c.web)] {
-    return path_check::check_paths(paths, auth::this_user());
+  own_.start([config = c.config, file = c.config_file, web = c.web, exemptions = c.exemptions] {
+    return path_check::check_paths(path_check::paths_of_controller(*config, file, web),
+                                   path_check::trusted_accounts(auth::this_user(), exemptions));
   });
 }
 

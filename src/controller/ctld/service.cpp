@@ -14,6 +14,8 @@
 
 #include "base/json_text.hpp"
 #include "conf/flurm_conf.hpp"
+#include "config_loader/enforcement.hpp"
+#include "config_loader/lua_check.hpp"
 #include "ctld/config_files.hpp"
 #include "ctld/control.hpp"
 #include "ctld/control_audit.hpp"
@@ -82,11 +84,16 @@ Result<conf::FlurmConf> load_flurm_conf(const std::string& config_file, LoadedCo
   std::vector<conf::Diagnostic> diagnostics;
   auto conf = site::load_flurm_conf(std::filesystem::path(config_file).parent_path() / "flurm.conf", diagnostics);
   unsetenv("FLURM_COOKIE");  // not for the programs that we start
-  loaded.diagnostics.insert(loaded.diagnostics.end(), diagnostics.begin(), diagnostics.end());
+  const std::size_t of_file = diagnostics.size();
   if (conf && joins) site::check_controllers(*loaded.config, *conf, {diagnostics, config_file, 0});
+  if (conf && !conf::has_errors(diagnostics)) {  // those of the file are logged with those of slurm.conf
+    const auto others = diagnostics.begin() + static_cast<std::ptrdiff_t>(of_file);
+    loaded.diagnostics.insert(loaded.diagnostics.end(), diagnostics.begin(), others);
+    log_diagnostics({others, diagnostics.end()});
+    return conf;
+  }
   log_diagnostics(diagnostics);
-  if (conf && conf::has_errors(diagnostics)) return fail(Errc::einval, "{}", conf::first_error(diagnostics, 0));
-  return conf;
+  return conf ? fail(Errc::einval, "{}", conf::first_error(diagnostics, 0)) : conf;
 }
 
 std::string host_name() {
@@ -456,16 +463,27 @@ bool skips_state_save_location(const ServiceOptions& options, const Plan& plan) 
   return skips;
 }
 
-Result<Plan> read_configuration(const ServiceOptions& options) {
+/// False for the commands that run no jobs, and that a site may need in order to get out of trouble.
+bool enforces_rules(const ServiceOptions& options) {
+  return options.restore_file.empty() && !options.roll_back && !options.checks_migration;
+}
+
+Result<Plan> read_configuration(const ServiceOptions& options, site::Occasion occasion) {
   Plan plan;
   FLURM_TRY(plan.loaded, load_config(options.config_file));
-  if (!options.checks_migration || !plan.loaded.config) log_diagnostics(plan.loaded.diagnostics);
-  if (!plan.loaded.config) return fail(Errc::einval, "{} has errors", options.config_file);
+  if (!plan.loaded.config) {
+    log_diagnostics(plan.loaded.diagnostics);
+    return fail(Errc::einval, "{} has errors: {}", options.config_file, conf::first_error(plan.loaded.diagnostics, 0));
+  }
   const conf::Config& config = *plan.loaded.config;
   if (const auto topologies = read_topologies(config, plan.loaded.files); !topologies)
     return std::unexpected(topologies.error());
   FLURM_TRY(plan.flurm_conf,
             load_flurm_conf(options.config_file, plan.loaded, options.restore_file.empty() && !options.roll_back));
+  plan.flurm_conf.lua = site::with_lua_version(plan.flurm_conf.lua, config.plugindir);
+  const Result<void> enforceable = site::check_rules(plan.loaded, plan.flurm_conf, occasion);
+  if (!options.checks_migration) log_diagnostics(plan.loaded.diagnostics);
+  if (!enforceable && enforces_rules(options)) return fail(enforceable.error());
   FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
   daemon::configure_communication(config);
   if (config.comm_params.no_ctld_in_addr_any && plan.membership.rpc_host.empty()) {
@@ -588,15 +606,18 @@ Error give_way_to(io::Successor successor) {
 }  // namespace
 
 Result<std::string> check_service(const ServiceOptions& options) {
-  FLURM_TRY(Plan plan, read_configuration(options));
+  FLURM_TRY(Plan plan, read_configuration(options, site::Occasion::change));
   FLURM_TRY_VOID(find_users(plan));
+  FLURM_TRY_VOID(site::check_controller_paths(plan.loaded, plan.flurm_conf, plan.slurm_user));
   return own_facts();
 }
 
 Result<void> run_service(const ServiceOptions& options) {
   io::take_inherited();
-  FLURM_TRY(Plan plan, read_configuration(options));
+  FLURM_TRY(Plan plan, read_configuration(options, site::Occasion::start));
   FLURM_TRY_VOID(daemon::wait_first(options.manner, "the name service", [&] { return find_users(plan); }));
+  if (enforces_rules(options))
+    FLURM_TRY_VOID(site::check_controller_paths(plan.loaded, plan.flurm_conf, plan.slurm_user));
   plan.flurm_conf.ra_data_dir = data_dir(plan);
   if (!options.restore_file.empty()) return restore(options, plan);
   if (options.dry_run || !options.holds || !options.next_job_id.empty())

@@ -42,6 +42,12 @@ JobRecords unpack_job_records(std::string_view bytes);
 /// The variables in which flurmlua gets conf::LuaOptions.
 inline constexpr const char *kLuaVersionVariable = "FLURM_JOB_SUBMIT_LUA_VERSION",
                             *kGresFormVariable = "FLURM_JOB_SUBMIT_GRES_FORM";
+/// As "compatible", but job_submit.lua cannot call os.execute(), whose result depends on the version.
+inline constexpr const char* kUnknownLuaVersion = "unknown";
+
+/// A script of this name gets only Question::record. Its Verdict::code is kScriptNotLoaded if it could not be called.
+inline constexpr const char* kCompletionScript = "jobcomp.lua";
+inline constexpr std::uint32_t kScriptNotLoaded = 0x8000'0000;
 
 /// A job is submitted; or, with `record`, changed.
 struct Question {

@@ -169,7 +169,8 @@ io::Task<Result<void>> BooksLoader::load(bool is_repair) {
     if (!books) co_return std::unexpected(books.error());
     if (is_repair && books->assocs().size() == 0) co_return Result<void>();  // the cluster has just been deleted
     // Slurm's controller does not start with this. One that has ever had books or a job may be needed, and goes on.
-    if (before->books_version == 0 && before->next_job_id == 1 && !link_.guest() && context_.give_up)
+    if (before->books_version == 0 && before->next_job_id == 1 && !link_.guest() && context_.give_up &&
+        context_.config->accounting_storage_enforce & enforce_flag::qos)
       if (Result<void> known = check_partition_qos(*context_.config, *books); !known) {
         context_.give_up(known.error());
         co_return known;

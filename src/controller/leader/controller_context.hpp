@@ -12,6 +12,7 @@
 #include "base/daily_window.hpp"
 #include "base/log.hpp"
 #include "conf/config.hpp"
+#include "conf/lua_options.hpp"
 #include "conf/recovery_policy.hpp"
 #include "conf/retry_options.hpp"
 #include "io/loop.hpp"
@@ -38,6 +39,7 @@ struct ControllerContext {
   model::BackfillPolicy backfill_policy{};
   conf::RetryRules retry_rules{};
   conf::RecoveryPolicy recovery_policy{};
+  conf::LuaOptions lua{};
   auth::User node_user{};   ///< SlurmdUser
   std::string own_fault{};  ///< what keeps this host from taking requests or reaching others; empty: nothing
   /// Asked before nodes are set DOWN. False: their silence may be this controller's fault.

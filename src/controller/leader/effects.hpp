@@ -19,6 +19,7 @@
 #include "io/gate.hpp"
 #include "leader/client_contact.hpp"
 #include "leader/delivery.hpp"
+#include "leader/lua_workers.hpp"
 #include "leader/pauses.hpp"
 #include "leader/scheduler.hpp"
 #include "leader/shared_order.hpp"
@@ -174,6 +175,7 @@ class Effects {
   std::set<std::pair<JobId, std::uint32_t>>
       taken_;                           // runs whose launch was answered; the state learns it in this moment
   std::deque<Completion> completions_;  // log_completions() runs while there are any
+  CompletionScript completion_script_;
   /// Of the signals under way for a job on a node, the last one's end.
   std::map<std::pair<JobId, model::NodeId>, std::shared_ptr<const io::Event>> last_signals_;
   /// The StartQueuedSteps that the next pass answers, for each job for which start_queued_steps() runs.

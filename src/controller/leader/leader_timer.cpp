@@ -85,7 +85,7 @@ void LeaderTimer::beat() {
   if (!state->pending.empty()) scheduler_.request();
 }
 
-/// What check_partition_qos() does not refuse: a QOS that is not enforced, or that a cluster in use lacks.
+/// What check_partition_qos() does not refuse: a QOS that is missing at startup, or that was deleted.
 void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
   if (state.books_version == 0) return;
   const auto told = std::exchange(unknown_qos_, {});
@@ -96,8 +96,12 @@ void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
       log(Level::error, "partition.unknown_qos",
           {{"partition", partition->name},
            {"qos", partition->qos},
-           {"effect", "the partition has no QOS limits until this QOS is added with sacctmgr"}});
+           {"effect", "no job starts in the partition until this QOS is added with sacctmgr"}});
   }
+  if (unknown_qos_.empty())
+    missing_qos_.clear();
+  else
+    missing_qos_.set({"no job starts in a partition whose QOS does not exist (see partition.unknown_qos in the log)"});
 }
 
 io::Task<> LeaderTimer::tick_if_due() {

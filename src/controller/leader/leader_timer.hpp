@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/health.hpp"
 #include "io/timer.hpp"
 #include "leader/absence.hpp"
 #include "leader/reservation_keeper.hpp"
@@ -36,6 +37,7 @@ class LeaderTimer {
   io::Timer timer_;
   Absence absence_;
   std::set<std::pair<std::string, std::string>> unknown_qos_;  // by partition; the log has them already
+  health::Condition missing_qos_;
   bool started_ = false, ticking_ = false, setting_cron_ = false;
 };
 

@@ -291,6 +291,11 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
     if (shipment->delivered->count == 0) co_return fail(Errc::io, "{}", shipment->delivered->trouble);
     co_return shipment->delivered->count;
   }
+  if (config->job_comp_type == "jobcomp/lua") {
+    auto recording = completion_script_.record(context_, completions_.front().ended);
+    if (const Result<void> recorded = co_await recording; !recorded) co_return std::unexpected(recorded.error());
+    co_return 1;
+  }
   if (config->job_comp_type != "jobcomp/script") co_return count;  // nobody wants them any more
   const auto job = completions_.front().ended;
   auto asking = io::on_worker(context_.loop, [&users = context_.users, job] { return group_name_of(users, *job); });

@@ -41,6 +41,12 @@ function string.format(pattern, ...)
 end
 )lua";
 
+constexpr const char* kRefuseExecute = R"lua(
+function os.execute()
+  error("the result of os.execute() differs between versions of Lua; set JobSubmitLuaVersion in flurm.conf", 2)
+end
+)lua";
+
 /// Keys in Lua's registry: what the script's string constants contain.
 constexpr const char *kSawColon = "flurm.colon", *kSawSlash = "flurm.slash", *kSawTaskColon = "flurm.task_colon";
 
@@ -101,6 +107,7 @@ Dialect& dialect() {
 void open_dialect(lua_State* state) {
   if (luaL_loadstring(state, kCompatibility) != LUA_OK) lua_error(state);
   lua_call(state, 0, 0);
+  if (dialect().refuses_execute && luaL_dostring(state, kRefuseExecute) != LUA_OK) lua_error(state);
   if (!dialect().slash) lua_sethook(state, inspect_loaded_file, LUA_MASKCALL, 0);
 }
 

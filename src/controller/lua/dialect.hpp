@@ -12,6 +12,7 @@ namespace flurm::lua {
 
 struct Dialect {
   bool floats = false;                   ///< every number is a float, as in Slurm with Lua 5.3 or 5.4
+  bool refuses_execute = false;          ///< the version is unknown, and so is what os.execute() should return
   std::optional<bool> slash;             ///< JobSubmitGresForm; none: as the script or the site's release suggests
   std::function<bool()> site_has_slash;  ///< the site's release is 23.11 or later
 };

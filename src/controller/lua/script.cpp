@@ -13,7 +13,8 @@
 namespace flurm::lua {
 namespace {
 
-constexpr const char *kSubmit = "slurm_job_submit", *kModify = "slurm_job_modify";
+constexpr const char *kSubmit = "slurm_job_submit", *kModify = "slurm_job_modify",
+                     *kLogRecord = "slurm_jobcomp_log_record";
 
 /// Lua's words for what went wrong are on top.
 std::string take_error(lua_State* state) {
@@ -62,6 +63,14 @@ int call(lua_State* state) {
   return 1;
 }
 
+int call_log_record(lua_State* state) {
+  auto& record = *static_cast<jobsubmit::JobRecords*>(lua_touserdata(state, 1));
+  lua_getglobal(state, kLogRecord);
+  push_record(state, record, 0);
+  lua_call(state, 1, 1);
+  return 1;
+}
+
 }  // namespace
 
 Result<void> check_syntax(const std::string& path) {
@@ -85,7 +94,7 @@ Result<Script::State> Script::load() const {
   const double returned = lua_tonumber(raw, -1);
   lua_pop(raw, 1);
   if (returned != 0) return fail(Errc::einval, "{} returned {} when loaded; expected slurm.SUCCESS", path_, returned);
-  for (const char* name : {kSubmit, kModify})
+  for (const char* name : logs_records() ? std::vector{kLogRecord} : std::vector{kSubmit, kModify})
     if (!has_function(raw, name)) return fail(Errc::einval, "{} has no function {}", path_, name);
   return state;
 }
@@ -104,6 +113,28 @@ std::optional<std::string> Script::refresh() {
   return std::nullopt;
 }
 
+jobsubmit::Verdict Script::log_record(Case& now, const std::string& load_error) {
+  jobsubmit::JobRecords record = jobsubmit::unpack_job_records(now.question.record);
+  if (!state_ || record.details.empty()) {
+    now.verdict.code = jobsubmit::kScriptNotLoaded;
+    now.verdict.message = state_ ? "flurmlua cannot read the record" : load_error;
+    return std::move(now.verdict);
+  }
+  lua_State* raw = state_.get();
+  set_case(raw, &now);
+  lua_pushcfunction(raw, call_log_record);
+  lua_pushlightuserdata(raw, &record);
+  if (lua_pcall(raw, 1, 1, 0) != LUA_OK) {
+    now.verdict.log.push_back({jobsubmit::LogLine::kError, take_error(raw)});
+    now.verdict.code = static_cast<std::uint32_t>(-1);
+  } else {
+    now.verdict.code = static_cast<std::uint32_t>(to_number<std::int16_t>(lua_tonumber(raw, -1)));
+    lua_settop(raw, 0);
+  }
+  set_case(raw, nullptr);
+  return std::move(now.verdict);
+}
+
 jobsubmit::Verdict Script::judge(jobsubmit::Question question) {
   Case now;
   now.question = std::move(question);
@@ -112,6 +143,7 @@ jobsubmit::Verdict Script::judge(jobsubmit::Question question) {
   if (wrong)
     now.verdict.log.push_back(
         {jobsubmit::LogLine::kError, *wrong + (state_ ? "; the previous version of the script remains in use" : "")});
+  if (logs_records()) return log_record(now, wrong.value_or(""));
   if (std::exchange(gres_form_is_unclear_, false))
     now.verdict.log.push_back({jobsubmit::LogLine::kError,
                                "job_submit.lua contains both 'gres:' and 'gres/', and is given 'gres:gpu:2'; set "

@@ -1,4 +1,4 @@
-// lua/script.hpp — job_submit.lua, loaded, and asked about one job after the other.
+// lua/script.hpp — job_submit.lua or jobcomp.lua, loaded, and asked about one job after the other.
 #pragma once
 #include <sys/stat.h>
 
@@ -12,6 +12,8 @@
 struct lua_State;
 
 namespace flurm::lua {
+
+struct Case;
 
 /// Compiles a file without running it. Errors: io; einval, with Lua's message.
 Result<void> check_syntax(const std::string& path);
@@ -38,6 +40,8 @@ class Script {
   Result<State> load() const;
   /// What is wrong with the newest file; nothing: it is in force.
   std::optional<std::string> refresh();
+  bool logs_records() const { return path_.ends_with(jobsubmit::kCompletionScript); }
+  jobsubmit::Verdict log_record(Case& now, const std::string& load_error);
 
   std::string path_, cluster_name_;
   Ask ask_;

@@ -9,23 +9,17 @@
 namespace flurm::conf {
 namespace {
 
-/// Words anywhere in the text, as Slurm looks for them.
-std::uint32_t parse_profile(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
-  const auto has = [&](std::string_view word) { return lower.find(word) != std::string::npos; };
-  if (has("none")) return kProfileNone;
-  if (has("all")) return kProfileAll;
-  return (has("energy") ? kProfileEnergy : 0) | (has("task") ? kProfileTask : 0) |
-         (has("lustre") ? kProfileLustre : 0) | (has("network") ? kProfileNetwork : 0);
-}
-
 Result<void> take_profile(std::uint32_t& profile, const Pair& pair, const Report& report) {
-  constexpr std::string_view kAllowed = "allowed: All, None, Energy, Task, Lustre, Network";
-  profile = parse_profile(pair.value);
-  if (profile == 0) return fail(Errc::einval, "'{}' is not a valid profile type; {}", pair.value, kAllowed);
-  for (const std::string_view word : split_list(pair.value))
-    if (parse_profile(word) == 0) report.warning(pair.key, fmt::format("{} is ignored; {}", word, kAllowed));
+  static constexpr Word kProfiles[] = {{"All", kProfileAll},       {"None", kProfileNone},
+                                       {"Energy", kProfileEnergy}, {"Task", kProfileTask},
+                                       {"Lustre", kProfileLustre}, {"Network", kProfileNetwork}};
+  profile = 0;
+  for (const std::string_view word : split_list(pair.value)) {
+    const auto kind = parse_word(word, kProfiles);
+    if (!kind) report.critical(pair.key, kind.error().text);
+    profile |= static_cast<std::uint32_t>(kind.value_or(0));
+  }
+  if (profile == 0 || has_option(pair.value, "None")) profile = kProfileNone;
   return {};
 }
 
@@ -64,7 +58,7 @@ void take_seconds(std::uint32_t& seconds, const Pair& pair, const Report& report
   if (const auto number = parse_number(pair.value, 0, kSecondsMax))
     seconds = static_cast<std::uint32_t>(*number);
   else
-    report.warning(pair.key, fmt::format("is ignored: {}", number.error().text));
+    report.critical(pair.key, number.error().text);
 }
 
 void take_extra_tags(InfluxConf& conf, const Pair& pair, const Report& report) {
@@ -77,7 +71,7 @@ void take_extra_tags(InfluxConf& conf, const Pair& pair, const Report& report) {
     if (tag)
       *tag = true;
     else
-      report.warning(pair.key, fmt::format("{} is ignored; allowed: cluster, sluid, uid, user", word));
+      report.critical(pair.key, fmt::format("'{}' is not allowed; allowed: cluster, sluid, uid, user", word));
   }
 }
 
@@ -130,7 +124,7 @@ Result<ProfileConf> parse_profile_conf(const Config& config, std::string_view te
   }
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   if (writes_hdf5(config) && conf.hdf5_directory.empty())
-    Report{out, file}.warning("ProfileHDF5Dir", "is not set, so acct_gather_profile/hdf5 writes no profiles");
+    Report{out, file}.critical("ProfileHDF5Dir", "is required by acct_gather_profile/hdf5");
   return conf;
 }
 

@@ -19,11 +19,14 @@ void check_confinement(const Config& config, const CgroupConf& cgroup, const Rep
   const auto needs = [&](std::string_view key, bool is_set, bool is_met, const std::string& what) {
     if (is_set && !is_met) report.warning(key, "has no effect without " + what);
   };
+  const auto confines = [&](std::string_view key, bool is_set, bool is_met) {
+    if (is_set && !is_met) report.critical(key, "is not enforced without TaskPlugin=task/cgroup", key);
+  };
   const std::string plugin = "TaskPlugin=task/cgroup", swap = "ConstrainSwapSpace=yes", ram = "ConstrainRAMSpace=yes";
-  needs("ConstrainCores", cgroup.constrain_cores, wanted.cores, plugin);
-  needs("ConstrainDevices", cgroup.constrain_devices, wanted.devices, plugin);
-  needs("ConstrainRAMSpace", cgroup.constrain_ram, wanted.memory, plugin);
-  needs("ConstrainSwapSpace", cgroup.constrain_swap, wanted.memory, plugin);
+  confines("ConstrainCores", cgroup.constrain_cores, wanted.cores);
+  confines("ConstrainDevices", cgroup.constrain_devices, wanted.devices);
+  confines("ConstrainRAMSpace", cgroup.constrain_ram, wanted.memory);
+  confines("ConstrainSwapSpace", cgroup.constrain_swap, wanted.memory);
   needs("AllowedRAMSpace", cgroup.allowed_ram_percent != 100, cgroup.constrain_ram, ram);
   needs("AllowedSwapSpace", cgroup.allowed_swap_percent != 0, cgroup.constrain_swap, swap);
   needs("MaxRAMPercent", cgroup.max_ram_percent_of_node != 100, cgroup.constrain_ram || cgroup.constrain_swap, ram);
@@ -37,7 +40,7 @@ void check_confinement(const Config& config, const CgroupConf& cgroup, const Rep
   if (cgroup.plugin != "disabled") return;
   needs("jobacct_gather/cgroup", wanted.accounting, false, "cgroups (CgroupPlugin=disabled)");
   if (wanted.has_limits())
-    report.warning("CgroupPlugin", "is disabled, but limits are configured: each launch will fail and drain its node");
+    report.critical("CgroupPlugin", "is disabled, so the limits in cgroup.conf cannot be enforced");
 }
 
 }  // namespace flurm::conf

@@ -10,23 +10,30 @@ namespace flurm::conf {
 std::string to_string(const Diagnostic& d) {
   std::string place = d.line > 0 ? fmt::format("{}:{}", d.file, d.line) : d.file;
   std::string_view kind = d.severity == Severity::error ? "error" : "warning";
-  return d.key.empty() ? fmt::format("{}: {}: {}", place, kind, d.message)
-                       : fmt::format("{}: {}: {}: {}", place, kind, d.key, d.message);
+  const std::string way_out =
+      d.waiver.empty() ? "" : fmt::format(" (to run without it, add WaivedSettings={} to flurm.conf)", d.waiver);
+  return fmt::format("{}: {}: {}{}{}{}", place, kind, d.key, d.key.empty() ? "" : ": ", d.message, way_out);
 }
 
-bool has_errors(const std::vector<Diagnostic>& diagnostics) {
-  return std::ranges::any_of(diagnostics, [](const Diagnostic& d) { return d.severity == Severity::error; });
-}
+bool has_errors(const std::vector<Diagnostic>& diagnostics) { return !first_error(diagnostics, 0).empty(); }
 
 std::string first_error(const std::vector<Diagnostic>& diagnostics, std::size_t from) {
   for (std::size_t i = from; i < diagnostics.size(); ++i)
-    if (diagnostics[i].severity == Severity::error) return to_string(diagnostics[i]);
+    if (diagnostics[i].severity == Severity::error && !diagnostics[i].critical) return to_string(diagnostics[i]);
   return {};
 }
 
-void Report::critical(std::string_view key, std::string message) const {
-  warning(key, std::move(message));
-  out.back().critical = true;  // which may be "too many warnings"
+Result<void> check_enforceable(const std::vector<Diagnostic>& diagnostics) {
+  const auto error = std::ranges::find(diagnostics, Severity::error, &Diagnostic::severity);
+  if (error == diagnostics.end()) return {};
+  return fail(Errc::einval, "{}", to_string(*error));
+}
+
+void Report::critical(std::string_view key, std::string message, std::string_view waiver) const {
+  error(key, std::move(message));
+  if (out.size() > kDiagnosticsMax) return;  // "too many problems" cannot be waived
+  out.back().critical = true;
+  out.back().waiver = waiver;
 }
 
 void Report::add(Severity severity, std::string_view key, std::string message) const {

@@ -89,9 +89,17 @@ Result<void> backfill_order(std::string_view value, FlurmConf& out) {
   return fail(Errc::einval, "'{}' is not allowed; allowed: priority, shortest, predicted", value);
 }
 
-template <std::uint32_t model::BackfillPolicy::* seconds>
+/// For keys whose default is in days, where nobody means the minutes that a bare number stands for in --time.
+Result<std::uint32_t> parse_long_time_s(std::string_view value) {
+  if (value != "0" && !value.empty() && value.find_first_not_of("0123456789") == value.npos)
+    return fail(Errc::einval, "'{0}' has no unit; write {0}-0 for days, {0}:00:00 for hours, or {0}:00 for minutes",
+                value);
+  return parse_time_s(value);
+}
+
+template <std::uint32_t model::BackfillPolicy::* seconds, auto parse = parse_time_s>
 Result<void> backfill_time(std::string_view value, FlurmConf& out) {
-  FLURM_TRY(out.backfill.*seconds, parse_time_s(value));
+  FLURM_TRY(out.backfill.*seconds, parse(value));
   return {};
 }
 
@@ -170,7 +178,7 @@ Result<void> http_url(std::string_view value, FlurmConf& out) {
 }
 
 Result<void> session_time(std::string_view value, FlurmConf& out) {
-  FLURM_TRY(out.web.session_s, parse_time_s(value));
+  FLURM_TRY(out.web.session_s, parse_long_time_s(value));
   if (out.web.session_s != 0 && out.web.session_s <= 365 * 24 * 3600) return {};
   return fail(Errc::einval, "'{}' is not allowed; allowed: 0:01 to 365-0", value);
 }
@@ -185,9 +193,16 @@ Result<void> trusted_proxies(std::string_view value, FlurmConf& out) {
 }
 
 Result<void> audit_retention(std::string_view value, FlurmConf& out) {
-  FLURM_TRY(out.audit_retention_s, parse_time_s(value));
+  FLURM_TRY(out.audit_retention_s, parse_long_time_s(value));
   if (out.audit_retention_s != 0) return {};
   return fail(Errc::einval, "'{}' is not allowed; allowed: a time of at least 0:01, such as 90-0, or UNLIMITED", value);
+}
+
+/// Each of several lines counts.
+template <std::vector<std::string> Exemptions::* names>
+Result<void> exempt(std::string_view value, FlurmConf& out) {
+  for (const std::string_view name : split_list(value)) (out.exemptions.*names).emplace_back(name);
+  return {};
 }
 
 struct FlurmKey {
@@ -224,7 +239,7 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "RaDataDir", .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},
       {{.name = "LogDir", .field = &C::log_dir}, {}},
       {{.name = "BackfillOrder", .custom = backfill_order}, {}},
-      {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s>}, {}},
+      {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s, parse_long_time_s>}, {}},
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}},
       {{.name = "ShardPlacement", .custom = shard_placement}, {}},
       {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}},
@@ -234,6 +249,9 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "IdleGpus", .custom = idle_gpus}, {}},
       {{.name = "JobSubmitLuaVersion", .custom = lua_version}, {}},
       {{.name = "JobSubmitGresForm", .custom = gres_form}, {}},
+      {{.name = "WaivedSettings", .custom = exempt<&Exemptions::waived_settings>}, {}},
+      {{.name = "TrustedUsers", .custom = exempt<&Exemptions::trusted_users>}, {}},
+      {{.name = "TrustedGroups", .custom = exempt<&Exemptions::trusted_groups>}, {}},
       {{.name = "PowerSaveBeginTime", .custom = power_save_time<&DailyWindow::begin>}, {}},
       {{.name = "PowerSaveEndTime", .custom = power_save_time<&DailyWindow::end>}, {}},
       {{.name = "RaftElectionTimeout", .custom = election_timeout}, {}},
@@ -292,6 +310,15 @@ void apply_flurm_key(const Key<FlurmConf>& key, std::string_view name, std::stri
     report.warning(name, fmt::format("the maximum is always twice the minimum; using {}", longest_ms));
 }
 
+void apply_environment(const Environment& environment, FlurmConf& conf, std::vector<Diagnostic>& out) {
+  for (const FlurmKey& one : flurm_keys()) {
+    const std::string name = variable_name(one);
+    auto it = environment.find(name);
+    if (it == environment.end()) continue;
+    apply_flurm_key(one.key, name, it->second, {out, "environment", 0}, conf);
+  }
+}
+
 void read_line(const Line& line, const Report& report, FlurmConf& conf) {
   const auto& [name, value] = line.pairs[0];
   if (line.pairs.size() > 1) report.error(name, fmt::format("'{}' does not belong on this line; a value with spaces needs quotes", line.pairs[1].key));
@@ -322,14 +349,19 @@ Result<FlurmConf> parse_flurm_conf(std::string_view text, const std::string& fil
     if (const auto first = std::ranges::find_if(lines, has_key); std::ranges::count_if(lines, has_key) > 1)
       Report{out, first->file, first->number}.warning(key, "is set more than once; only the last line counts");
   }
-  for (const FlurmKey& one : flurm_keys()) {
-    const std::string name = variable_name(one);
-    auto it = environment.find(name);
-    if (it == environment.end()) continue;
-    apply_flurm_key(one.key, name, it->second, {out, "environment", 0}, conf);
-  }
+  apply_environment(environment, conf, out);
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return conf;
+}
+
+Exemptions parse_exemptions(std::string_view text, const Environment& environment) {
+  const IncludeText no_include = [](const std::string&) -> Result<std::string> { return fail(Errc::io); };
+  std::vector<Diagnostic> left_to_controllers;
+  FlurmConf conf;
+  for (const Line& line : read_lines(text, "flurm.conf", no_include, left_to_controllers).lines)
+    read_line(line, {left_to_controllers, line.file, line.number}, conf);
+  apply_environment(environment, conf, left_to_controllers);
+  return conf.exemptions;
 }
 
 }  // namespace flurm::conf

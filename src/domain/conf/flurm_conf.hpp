@@ -11,6 +11,7 @@
 #include "base/daily_window.hpp"
 #include "base/result.hpp"
 #include "conf/diagnostic.hpp"
+#include "conf/exemptions.hpp"
 #include "conf/lines.hpp"
 #include "conf/lua_options.hpp"
 #include "conf/recovery_policy.hpp"
@@ -53,6 +54,7 @@ struct FlurmConf {
   RetryRules retry_rules;
   RecoveryPolicy recovery_policy;
   LuaOptions lua;
+  Exemptions exemptions;
 
   std::uint32_t audit_retention_s = 365 * 24 * 3600, audit_max_size_mib = 32;
 
@@ -73,5 +75,8 @@ using Environment = std::map<std::string, std::string>;
 /// Reads flurm.conf. An empty `text` gives the defaults with `environment` applied.
 Result<FlurmConf> parse_flurm_conf(std::string_view text, const std::string& file, const IncludeText& include,
                                    const Environment& environment, std::vector<Diagnostic>& out);
+
+/// Only these keys of such a file, for daemons that the rest of it does not concern.
+Exemptions parse_exemptions(std::string_view text, const Environment& environment);
 
 }  // namespace flurm::conf

@@ -40,12 +40,15 @@ constexpr Reset kResets[] = {
     {"Weight", kInfinite32, kInfinite32, "4294967294"},
 };
 
-/// A bad value of these keys counts as if the key were not there.
+/// Slurm goes on without a bad value of these keys, and so may a node that has running jobs.
 constexpr std::string_view kIgnoredIfBad[] = {"CpuBind",    "CpuFreqDef",    "CpuFreqGovernors",
                                               "GpuFreqDef", "KeepAliveTime", "SchedulerAuth"};
 /// A bad word in these lists is left out. PrivateData is not among them: a typo there would publish what is private.
 constexpr std::string_view kWordsIgnoredIfBad[] = {"AccountingStoreFlags", "DebugFlags", "HealthCheckNodeState",
                                                    "LogTimeFormat", "PriorityFlags"};
+
+/// No rule depends on these.
+constexpr std::string_view kHarmlessIfBad[] = {"DebugFlags", "FastSchedule", "LogTimeFormat", "SchedulerAuth"};
 
 /// Two keys that set the same thing; their order in the file does not matter.
 struct Rivals {
@@ -100,7 +103,10 @@ bool correct_pair(std::span<const Key<T>> keys, Pair& pair, const Report& report
   const auto good = [&](std::string_view value) {
     T scratch;
     const Result<void> read = apply(*key, value, scratch);
-    if (!read) report.warning(key->name, "ignored: " + read.error().text);
+    if (!read && is_among(key->name, kHarmlessIfBad))
+      report.warning(key->name, "ignored: " + read.error().text);
+    else if (!read)
+      report.critical(key->name, read.error().text);
     return read.has_value();
   };
   if (is_among(key->name, kIgnoredIfBad) || (key->name == "FastSchedule" && pair.value == "1") ||

@@ -7,8 +7,9 @@
 
 namespace flurm::conf {
 
-/// Replaces or removes those values, each with a warning in `out`. Everything else that is wrong stays for the readers
-/// to refuse. Source: slurm 22.05 src/common/read_config.c.
+/// Replaces or removes those values, each with a diagnostic in `out`: a critical error if a rule would be lost.
+/// Everything else that is wrong stays for the readers to refuse.
+/// Source: slurm 22.05 src/common/read_config.c.
 void correct_as_slurm(std::vector<Line>& lines, std::vector<Diagnostic>& out);
 
 }  // namespace flurm::conf

@@ -61,9 +61,15 @@ void name_false_blanks(std::string_view line, const Report& report) {
       {"\xe2\x80\x8b", "a zero-width space (U+200B)"},
       {"\xef\xbb\xbf", "a byte-order mark (U+FEFF)"}};
   for (const auto& [bytes, name] : kFalseBlanks)
-    if (const std::size_t at = line.find(bytes); at != line.npos)
-      report.warning("", fmt::format("{} in column {} is not treated as whitespace; replace it with a regular space",
-                                     name, at + 1));
+    for (std::size_t at = line.find(bytes); at != line.npos; at = line.find(bytes, at + 1)) {
+      if (std::ranges::count(line.substr(0, at), '"') % 2 != 0) {  // in quotes it separates nothing
+        at = std::min(line.find('"', at), line.size());
+        continue;
+      }
+      report.critical("", fmt::format("{} in column {} is not treated as whitespace; replace it with a regular space",
+                                      name, at + 1));
+      break;
+    }
 }
 
 class LineReader {
@@ -81,6 +87,7 @@ class LineReader {
   std::vector<Diagnostic>& out_;
   Lines result_;
   std::size_t bytes_ = 0;
+  bool is_looping_ = false;  // no more files are included, because each might lead into the same loop
 };
 
 void LineReader::read(std::string_view text, const std::string& file, int depth) {
@@ -103,7 +110,7 @@ void LineReader::read(std::string_view text, const std::string& file, int depth)
     ++number;
     add_hash(result_.hash, line);
     if (line.find_first_not_of(" \t\r\n", line.find('\r')) != line.npos)
-      Report{out_, file, number}.warning(
+      Report{out_, file, number}.critical(
           "", "a carriage return alone does not end a line; save the file with LF line endings");
     cut_comment(line);
     name_false_blanks(line, {out_, file, number});
@@ -128,6 +135,8 @@ void LineReader::logical_line(const std::string& line, const Report& report, int
     skip_blanks();
     std::size_t end = at;
     while (end < line.size() && !blank(line[end])) ++end;
+    if (line.find_first_not_of(" \t\r\n", end) != line.npos)
+      report.critical("Include", "takes one file name; put each on a line of its own");
     return include_file(std::string_view(line).substr(at, end - at), report, depth);
   }
 
@@ -160,8 +169,9 @@ void LineReader::logical_line(const std::string& line, const Report& report, int
 
 void LineReader::include_file(std::string_view name, const Report& report, int depth) {
   if (name.empty()) return report.error("Include", "needs a file name");
-  if (depth >= kIncludeDepthMax)
-    return report.error("Include", "is nested more than 16 levels deep; check for an include loop");
+  if (is_looping_ || bytes_ > kConfTextMax) return;
+  is_looping_ = depth >= kIncludeDepthMax;
+  if (is_looping_) return report.error("Include", "is nested more than 16 levels deep; check for an include loop");
   std::string path(name);
   for (std::size_t at = path.find("%c"); at != path.npos; at = path.find("%c", at)) {
     std::string cluster;
@@ -179,7 +189,7 @@ void LineReader::include_file(std::string_view name, const Report& report, int d
   read(*text, path, depth + 1);
 }
 
-/// `bytes`: of all files that were included so far.
+/// `bytes`: of all files that were included so far. A loop sets it beyond the limit, which ends all inclusion.
 void append_in_place(std::string_view text, const std::string& file, const IncludeText& include, int depth,
                      std::size_t& bytes, std::string& out) {
   while (!text.empty()) {
@@ -191,7 +201,11 @@ void append_in_place(std::string_view text, const std::string& file, const Inclu
       return "";
     };
     std::vector<Diagnostic> problems;
-    if (depth < kIncludeDepthMax && bytes <= kConfTextMax) (void)read_lines(line, file, note_path, problems);
+    if (bytes <= kConfTextMax) (void)read_lines(line, file, note_path, problems);
+    if (!path.empty() && depth >= kIncludeDepthMax) {
+      bytes = kConfTextMax + 1;
+      path.clear();
+    }
     const Result<std::string> included = path.empty() ? fail(Errc::einval) : include(path);
     if (!included) {
       out += line;

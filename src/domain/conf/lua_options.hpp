@@ -5,7 +5,7 @@
 namespace flurm::conf {
 
 struct LuaOptions {
-  std::string version;  ///< "5.1", "5.3" or "5.4": that of the script's Slurm; "compatible", or empty if unset
+  std::string version;  ///< "5.1", "5.3" or "5.4": that of the script's Slurm; "compatible", or empty if unknown
   std::string gres_form = "auto";  ///< or "slash" (gres/gpu:2), "colon" (gres:gpu:2)
   bool operator==(const LuaOptions&) const = default;
 };

@@ -41,7 +41,7 @@ Result<void> take_mount(JobContainerConf& conf, const Yaml& entry) {
   return base ? take_path(mount.base_path, *base) : Result<void>{};
 }
 
-/// A list, or a string with commas. Unknown flags get their warning from the support table.
+/// A list, or a string with commas. The support table reports unknown flags.
 void take_clone_flags(JobContainerConf& conf, const Yaml& value) {
   std::string flags = value.text;
   for (const Yaml& each : value.items) flags += "," + each.text;
@@ -98,13 +98,13 @@ std::string_view parent_of(std::string_view key) {
 void check_node_entry(const Yaml& entry, const Report& report) {
   const Yaml* nodes = entry.find("nodes");
   if (!nodes || (nodes->text.empty() && nodes->items.empty()))
-    return report.warning("node_confs", "an entry without 'nodes:' is ignored");
+    return report.critical("node_confs", "an entry needs 'nodes:'");
   for (const Yaml& each : nodes->items.empty() ? std::vector{*nodes} : nodes->items)
     if (const auto set = HostSet::parse(each.text); !set)
-      report.at(report.file, nodes->line).warning("nodes", "is ignored: " + set.error().text);
+      report.at(report.file, nodes->line).critical("nodes", set.error().text);
 }
 
-/// A wrong indentation or a missing '-' is still valid YAML. Unknown keys get their warning from the support table.
+/// A wrong indentation or a missing '-' is still valid YAML. The support table reports unknown keys.
 void check_layout(const Yaml& mapping, std::string_view parent, const Report& of_file) {
   for (const auto& [key, value] : mapping.members) {
     const Report report = of_file.at(of_file.file, value.line);
@@ -112,11 +112,11 @@ void check_layout(const Yaml& mapping, std::string_view parent, const Report& of
       continue;
     const bool takes_options = key == "defaults" || key == "options";
     if (parent_of(key) != parent) {
-      report.warning(key, "is ignored at this level; check its indentation");
+      report.critical(key, "does not belong at this level; check its indentation");
     } else if (takes_options != (value.kind == Yaml::Kind::dictionary) ||
                (key == "node_confs" && value.kind != Yaml::Kind::list)) {
-      report.warning(
-          key, fmt::format("is ignored: it cannot be a {}; check for a missing or extra '-'", kind_name(value.kind)));
+      report.critical(
+          key, fmt::format("cannot be a {}; check for a missing or extra '-'", kind_name(value.kind)));
     } else if (takes_options) {
       check_layout(value, "options", report);
     } else if (key == "node_confs") {

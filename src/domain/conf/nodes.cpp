@@ -86,7 +86,7 @@ void check_reserved(const Report& report, NodeDef& node) {
   }
   if (!node.cpu_spec_list.empty())
     if (auto bits = Bitmap::from_list(node.cpu_spec_list, node.cpus); !bits) {
-      report.warning("CPUSpecList", "ignored: " + bits.error().text);
+      report.critical("CPUSpecList", bits.error().text);
       node.cpu_spec_list.clear();
     }
   if (node.core_spec_count > 0 && !node.cpu_spec_list.empty()) {
@@ -94,7 +94,7 @@ void check_reserved(const Report& report, NodeDef& node) {
     node.core_spec_count = 0;
   }
   if (node.mem_spec_limit > 0 && node.mem_spec_limit >= node.real_memory) {
-    report.warning("MemSpecLimit", fmt::format("ignored: it must be below RealMemory={}", node.real_memory));
+    report.critical("MemSpecLimit", fmt::format("must be below RealMemory={}", node.real_memory));
     node.mem_spec_limit = 0;
   }
 }

@@ -13,22 +13,15 @@ Result<void> create_env_file(std::string_view value, OciConf& out) {
   return fail(Errc::einval, "'{}' is not allowed; allowed: null, newline, disabled", value);
 }
 
-/// Release 0.3.0 accepted any value.
-Result<void> oci_flag(std::string_view value, bool& out) {
-  out = parse_bool(value).value_or(false);
-  return {};
-}
-
 std::span<const Key<OciConf>> oci_keys() {
   using C = OciConf;
   static const Key<C> kKeys[] = {
       {.name = "ContainerPath", .field = &C::container_path},
       {.name = "CreateEnvFile", .custom = create_env_file},
-      {.name = "DisableCleanup", .custom = [](std::string_view value, C& out) { return oci_flag(value, out.disable_cleanup); }},
+      {.name = "DisableCleanup", .field = &C::disable_cleanup},
       {.name = "DisableHooks", .field = &C::disable_hooks},
       {.name = "EnvExclude", .field = &C::env_exclude},
-      {.name = "IgnoreFileConfigJson",
-       .custom = [](std::string_view value, C& out) { return oci_flag(value, out.ignore_config_json); }},
+      {.name = "IgnoreFileConfigJson", .field = &C::ignore_config_json},
       {.name = "MountSpoolDir", .field = &C::mount_spool_dir},
       {.name = "RunTimeEnvExclude", .field = &C::runtime_env_exclude},
       {.name = "RunTimeCreate", .field = &C::create},
@@ -60,9 +53,9 @@ Result<OciConf> parse_oci_conf(std::string_view text, const std::string& file, c
     Report{out, file}.error("RunTimeRun",
                             "is required unless RunTimeCreate, RunTimeStart and RunTimeQuery are all set");
   if (!conf.container_path.empty() && !names_a_place(conf.container_path))
-    Report{out, file}.warning(
+    Report{out, file}.critical(
         "ContainerPath",
-        fmt::format("'{}' is ignored; supported: a path that begins with /, with %%, %j, %n, %s, %t, %u and %U",
+        fmt::format("'{}' is not allowed; allowed: a path that begins with /, with %%, %j, %n, %s, %t, %u and %U",
                     std::exchange(conf.container_path, {})));
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return conf;

@@ -1,6 +1,7 @@
 // conf/options.cpp — one row for each option: its name, where it goes, what is allowed.
 #include "conf/options.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <limits>
@@ -20,7 +21,6 @@ struct Option {
                std::optional<double> S::*, std::int32_t S::*>
       member;
   std::uint32_t low = 0, high = std::numeric_limits<std::uint32_t>::max();
-  bool strict = false;  ///< a number as everywhere in the file, or the file is refused
 };
 
 template <class S>
@@ -50,9 +50,10 @@ constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
     {"allow_zero_lic", &SchedulerOptions::allow_zero_lic},
     {"ignore_constraint_validation", &SchedulerOptions::ignore_constraint_validation},
     {"ignore_prefer_validation", &SchedulerOptions::ignore_prefer_validation},
+    {"jobs_per_user_per_hour", &SchedulerOptions::jobs_per_user_per_hour},
     {"max_array_tasks", &SchedulerOptions::max_array_tasks},
-    {"max_script_size", &SchedulerOptions::max_script_size, 0, 512u << 20, true},
-    {"max_submit_line_size", &SchedulerOptions::max_submit_line_size, 0, 1u << 20, true},
+    {"max_script_size", &SchedulerOptions::max_script_size, 0, 512u << 20},
+    {"max_submit_line_size", &SchedulerOptions::max_submit_line_size, 0, 1u << 20},
     {"max_switch_wait", &SchedulerOptions::max_switch_wait},
     {"nohold_on_prolog_fail", &SchedulerOptions::nohold_on_prolog_fail},
     {"pack_serial_at_end", &SchedulerOptions::pack_serial_at_end},
@@ -89,9 +90,9 @@ constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
     {"enable_expedited_requeue", &ControllerOptions::enable_expedited_requeue},
     {"idle_on_node_suspend", &ControllerOptions::idle_on_node_suspend},
     {"node_reg_mem_percent", &ControllerOptions::node_reg_mem_percent},
-    {"max_powered_nodes", &ControllerOptions::max_powered_nodes, 0, kInfinite32, true},
-    {"power_save_interval", &ControllerOptions::power_save_interval, 0, 65535, true},
-    {"power_save_min_interval", &ControllerOptions::power_save_min_interval, 0, 65535, true},
+    {"max_powered_nodes", &ControllerOptions::max_powered_nodes, 0, kInfinite32},
+    {"power_save_interval", &ControllerOptions::power_save_interval, 0, 65535},
+    {"power_save_min_interval", &ControllerOptions::power_save_min_interval, 0, 65535},
     {"preempt_send_user_signal", &ControllerOptions::preempt_send_user_signal},
     {"reboot_from_controller", &ControllerOptions::reboot_from_controller},
     {"reconfig_on_restart", &ControllerOptions::reconfig_on_restart},
@@ -129,9 +130,9 @@ constexpr Option<CommunicationOptions> kOptions<CommunicationOptions>[] = {
     {"EnableIPv6", &CommunicationOptions::enable_ipv6},
     {"getnameinfo_cache_timeout", &CommunicationOptions::getnameinfo_cache_timeout},
     {"host_unreach_retry_count", &CommunicationOptions::host_unreach_retry_count},
-    {"keepaliveinterval", &CommunicationOptions::keepalive_interval, 0, 0x7fffffff, true},
-    {"keepaliveprobes", &CommunicationOptions::keepalive_probes, 0, 0x7fffffff, true},
-    {"keepalivetime", &CommunicationOptions::keepalive_time, 0, 0x7fffffff, true},
+    {"keepaliveinterval", &CommunicationOptions::keepalive_interval, 0, 0x7fffffff},
+    {"keepaliveprobes", &CommunicationOptions::keepalive_probes, 0, 0x7fffffff},
+    {"keepalivetime", &CommunicationOptions::keepalive_time, 0, 0x7fffffff},
     {"NoAddrCache", &CommunicationOptions::no_addr_cache},
     {"NoCtldInAddrAny", &CommunicationOptions::no_ctld_in_addr_any},
     {"NoInAddrAny", &CommunicationOptions::no_in_addr_any},
@@ -198,47 +199,114 @@ constexpr Option<X11Options> kOptions<X11Options>[] = {
     {"home_xauthority", &X11Options::home_xauthority},
 };
 
-template <class Number>
-bool begins_with(const std::string& text, Number& out) {
-  return std::from_chars(text.data(), text.data() + text.size(), out).ec == std::errc{};
+/// What follows '='; none if there is no '='.
+using OptionValue = std::optional<std::string_view>;
+
+Result<void> check_flag(OptionValue value) {
+  if (!value) return {};
+  return fail(Errc::einval, "takes no value, but has '{:.64}'; name it alone to turn it on, or leave it out", *value);
 }
 
-/// Puts what `value` says into the member. A number that does not count is told to `wrong`.
+Result<void> check_text(OptionValue value) {
+  if (!value || value->empty()) return fail(Errc::einval, "needs a value");
+  return {};
+}
+
+/// Decimal, even with leading zeros.
+Result<std::int64_t> option_number(OptionValue value, std::int64_t low, std::int64_t high) {
+  const std::string_view text = value.value_or("");
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error == std::errc{} && end == text.data() + text.size() && number >= low && number <= high) return number;
+  return fail(Errc::einval, "cannot be '{:.64}'; allowed: a number from {} to {}, without a unit", text, low, high);
+}
+
+template <std::int64_t low>
+Result<void> check_count(OptionValue value) {
+  FLURM_TRY_VOID(option_number(value, low, std::numeric_limits<std::int32_t>::max()));
+  return {};
+}
+
+Result<void> check_port_range(OptionValue value) {
+  const std::string_view text = value.value_or("");
+  const std::size_t dash = text.find('-');
+  const auto first = option_number(text.substr(0, dash), 1, 65535);
+  if (first && dash != text.npos && option_number(text.substr(dash + 1), *first, 65535)) return {};
+  return fail(Errc::einval, "cannot be '{:.64}'; allowed: a range such as 12000-12999", text);
+}
+
+struct PlainOption {
+  std::string_view key, name;
+  Result<void> (*check)(OptionValue);
+};
+constexpr PlainOption kPlainOptions[] = {
+    {"AccountingStorageParameters", "max_step_records", check_count<0>},
+    {"AuthAltParameters", "disable_token_creation", check_flag},
+    {"AuthAltParameters", "jwks", check_text},
+    {"AuthAltParameters", "jwt_key", check_text},
+    {"AuthAltParameters", "max_token_lifespan", check_count<1>},
+    {"AuthAltParameters", "use_jwt_client_ids", check_flag},
+    {"AuthAltParameters", "use_jwt_client_ids_only", check_flag},
+    {"AuthAltParameters", "userclaimfield", check_text},
+    {"LaunchParameters", "use_interactive_step", check_flag},
+    {"LicenseParameters", "RemoteFuzzyMatch", check_flag},
+    {"MetricsParameters", "ignore_private_data", check_flag},
+    {"MpiParams", "ports", check_port_range},
+    {"Parameters", "PreserveCaseAll", check_flag},
+    {"Parameters", "PreserveCaseResource", check_flag},
+    {"Parameters", "PreserveCaseUser", check_flag},
+    {"StorageParameters", "SSL_CA", check_text},
+    {"StorageParameters", "SSL_CERT", check_text},
+    {"StorageParameters", "SSL_KEY", check_text},
+};
+
+/// Calls `take` with the value of the option `name`, if the list has it.
+template <class Take>
+void read_option(std::string_view list, std::string_view name, std::vector<WrongOption>& wrong, const Take& take) {
+  std::optional<OptionValue> first;
+  for (const std::string_view part : split_list(list)) {
+    const std::size_t equals = part.find('=');
+    if (!same_word(part.substr(0, equals), name)) continue;
+    const OptionValue value = equals == part.npos ? OptionValue() : part.substr(equals + 1);
+    if (first && *first != value) return wrong.push_back({name, "is set twice, with different values"});
+    first.emplace(value);
+    if (const Result<void> taken = take(value); !taken) return wrong.push_back({name, taken.error().text});
+  }
+}
+
+/// Puts what `value` says into the member.
 template <class S>
 struct OptionReader {
   const Option<S>& option;
-  const std::string& value;
+  OptionValue value;
   S& out;
-  std::vector<WrongOption>& wrong;
 
-  void operator()(bool S::* flag) const { out.*flag = true; }
-  void operator()(std::string S::* text) const { out.*text = value; }
-  void operator()(std::optional<double> S::* percent) const {
-    double number = 100;
-    if (!begins_with(value, number)) wrong.push_back({option.name, value, ""});
-    out.*percent = number;
+  Result<void> operator()(bool S::* flag) const {
+    out.*flag = !value;
+    return check_flag(value);
+  }
+  Result<void> operator()(std::string S::* text) const {
+    FLURM_TRY_VOID(check_text(value));
+    out.*text = *value;
+    return {};
+  }
+  Result<void> operator()(std::optional<double> S::* percent) const {
+    const auto number = parse_decimal(value.value_or("100"));
+    if (!number || *number > 100) return fail(Errc::einval, "cannot be '{:.64}'; allowed: 0 to 100", *value);
+    out.*percent = *number;
+    return {};
   }
   /// A number that -1 switches off.
-  void operator()(std::int32_t S::* member) const {
-    if (std::int32_t number = 0; begins_with(value, number) && number >= -1)
-      out.*member = number;
-    else
-      wrong.push_back({option.name, value, ""});
+  Result<void> operator()(std::int32_t S::* member) const {
+    FLURM_TRY(const std::int64_t number, option_number(value, -1, std::numeric_limits<std::int32_t>::max()));
+    out.*member = static_cast<std::int32_t>(number);
+    return {};
   }
   template <class Number>
-  void operator()(Number S::* member) const {
-    if (option.strict) {
-      if (const auto number = parse_number(value, option.low, option.high))
-        out.*member = static_cast<std::uint32_t>(*number);
-      else
-        wrong.push_back({option.name, value, number.error().text});
-      return;
-    }
-    std::uint32_t number = 0;
-    if (begins_with(value, number) && number >= option.low && number <= option.high)
-      out.*member = number;
-    else
-      wrong.push_back({option.name, value, ""});
+  Result<void> operator()(Number S::* member) const {
+    FLURM_TRY(const std::int64_t number, option_number(value, option.low, option.high));
+    out.*member = static_cast<std::uint32_t>(number);
+    return {};
   }
 };
 
@@ -249,9 +317,10 @@ std::vector<WrongOption> read(std::string_view list, S& out) {
   out = S();
   if constexpr (std::is_same_v<S, AuthOptions>)
     if (list.starts_with('/') && !list.contains('=')) out.socket = list;
-  std::string value;
   for (const Option<S>& option : kOptions<S>)
-    if (has_option(list, option.name, &value)) std::visit(OptionReader<S>{option, value, out, wrong}, option.member);
+    read_option(list, option.name, wrong, [&](OptionValue value) {
+      return std::visit(OptionReader<S>{option, value, out}, option.member);
+    });
   return wrong;
 }
 
@@ -294,6 +363,13 @@ model::HetPriority SchedulerOptions::het_priority() const {
 }
 
 bool ControllerOptions::exits_at_max_dbd_msgs() const { return same_word(max_dbd_msg_action, "exit"); }
+
+std::vector<WrongOption> wrong_plain_options(std::string_view key, std::string_view list) {
+  std::vector<WrongOption> wrong;
+  for (const PlainOption& option : kPlainOptions)
+    if (option.key == key) read_option(list, option.name, wrong, option.check);
+  return wrong;
+}
 
 bool has_option(std::string_view list, std::string_view option, std::string* value) {
   for (std::string_view part : split_list(list)) {

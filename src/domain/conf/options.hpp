@@ -8,9 +8,8 @@
 // Assigning a text sets both. An option is described in two lines: its member here, with the default, and its row in
 // options.cpp, with the name and the range. It also needs a row in support.tsv.
 //
-// Names count in any case, and of an option that is given twice the first. A flag is set by being named, whatever
-// stands behind '='. Of a number the digits at its beginning count; one that has none, or is out of range, is as if it
-// were not there (wrong() tells). Where Slurm would not start with it either, its row says `strict`.
+// Names count in any case, and of an option that is given twice the first. A flag takes no value, and a number is read
+// whole. An option that breaks these rules, or is out of range, does not count, and wrong() reports it.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -40,6 +39,7 @@ struct SchedulerOptions : model::BackfillOptions {
   bool preempt_strict_order = false, preempt_youngest_first = false;
   std::optional<std::uint32_t> preempt_reorder_count;
   bool extra_constraints = false;
+  std::uint32_t jobs_per_user_per_hour = 0;  ///< of job_submit/throttle; 0: no limit
   std::uint32_t bf_max_job_test = 500;
   std::int32_t bf_interval = 0;  ///< only -1, which disables backfill, has an effect
   bool bf_hetjob_immediate = false;
@@ -125,11 +125,10 @@ struct X11Options {
   bool home_xauthority = false;
 };
 
-/// A number that did not count.
+/// An option that did not count.
 struct WrongOption {
   std::string_view name;
-  std::string value;
-  std::string why;  ///< the file is refused because of it; empty: it is not
+  std::string why;
 };
 
 template <class Options>
@@ -148,6 +147,9 @@ class OptionList : public Options {
  private:
   std::string text_;
 };
+
+/// As OptionList::wrong(), for the keys whose options are looked up with has_option().
+std::vector<WrongOption> wrong_plain_options(std::string_view key, std::string_view list);
 
 /// True when `list` holds `option`, alone or as "option=…"; the part behind '=' goes to `value`.
 bool has_option(std::string_view list, std::string_view option, std::string* value = nullptr);

@@ -77,7 +77,7 @@ class PartitionReader {
         down.reason = value;
       } else if (same_word(key, "State")) {
         auto state = parse_node_state(value);
-        if (!state) return report.warning("State", "the line is ignored: " + state.error().text);
+        if (!state) return report.critical("State", state.error().text);
         down.state = *state;
       }
     }
@@ -113,7 +113,11 @@ class PartitionReader {
       part.*list = lower(part.*list);
     auto one_list = [&](const std::string& allow, std::string& deny, std::string_view key) {
       if (allow.empty() || deny.empty()) return;
-      report.warning(key, "is ignored because the corresponding Allow list is set");
+      const auto is_allowed = [&](std::string_view name) { return has_option(allow, name); };
+      if (std::ranges::any_of(split_list(deny), is_allowed))
+        report.critical(key, "contradicts the corresponding Allow list; keep only one of the two");
+      else
+        report.warning(key, "is ignored because the corresponding Allow list is set");
       deny.clear();
     };
     one_list(part.allow_accounts, part.deny_accounts, "DenyAccounts");
@@ -126,8 +130,8 @@ class PartitionReader {
       report.warning("MinNodes",
                      fmt::format("{} exceeds MaxNodes={}, so no job can run", part.min_nodes, part.max_nodes));
     if (!part.qos.empty() && config_.accounting_storage_type != "accounting_storage/slurmdbd")
-      report.warning("QOS", fmt::format("has no effect without AccountingStorageType=accounting_storage/slurmdbd: there is no "
-                                        "QOS {}, and Slurm 26.05 would not start", part.qos));
+      report.critical("QOS", fmt::format("there is no QOS {} without AccountingStorageType=accounting_storage/slurmdbd",
+                                         part.qos));
     if (part.is_default)
       for (PartitionDef& other : config_.partitions)
         if (std::exchange(other.is_default, false))
@@ -141,6 +145,7 @@ class PartitionReader {
   void resolve(const std::string& text, std::string_view key, const Report& report, std::set<std::uint32_t>& out) {
     auto names = expand_hosts(text, 4 * kMaxHosts);
     if (!names) return report.error(key, names.error().text);
+    bool is_reported = false;
     for (const std::string& name : *names) {
       if (auto place = place_.find(name); place != place_.end()) {
         out.insert(place->second);
@@ -148,8 +153,9 @@ class PartitionReader {
         out.insert(set->second.begin(), set->second.end());
       } else if (same_word(name, "ALL")) {
         for (std::uint32_t i = 0; i < config_.nodes.size(); ++i) out.insert(out.end(), i);
-      } else if (key == "DownNodes") {  // such a line often outlives its node
-        report.warning(key, fmt::format("ignored: unknown node '{}'", name));
+      } else if (key == "DownNodes") {
+        if (!std::exchange(is_reported, true))
+          report.critical(key, fmt::format("unknown node '{}'; correct the name, or remove it", name));
       } else {
         return report.error(
             key, fmt::format("unknown node '{}'; allowed: names from NodeName or NodeSet lines, or ALL", name));

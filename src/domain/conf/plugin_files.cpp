@@ -67,6 +67,7 @@ Result<void> take_helpers_line(const Line& line, HelpersConf& conf) {
   const auto& [key, value] = line.pairs.front();
   if (same_word(key, "Feature") || same_word(key, "NodeName")) return take_features(line, conf);
   if (line.pairs.size() > 1) return fail(Errc::einval, "'{}' does not belong on this line", line.pairs[1].key);
+  if (same_word(key, "Helper") || same_word(key, "Flags")) return fail(Errc::einval, "belongs on a line with Feature");
   if (same_word(key, "BootTime")) return take_seconds(value, conf.boot_time);
   if (same_word(key, "ExecTime")) return take_seconds(value, conf.exec_time);
   if (same_word(key, "MutuallyExclusive")) {

@@ -20,7 +20,7 @@ void check_mpi_default(std::string_view type, const Report& report) {
   else if (type == "cray_shasta")
     report.warning("MpiDefault", "cray_shasta is not implemented; tasks get no process manager");
   else if (!type.empty() && type != "none" && type != "pmi2")
-    report.warning(
+    report.critical(
         "MpiDefault",
         fmt::format(
             "'{}' is not an MPI plugin, so srun fails without --mpi; allowed: none, pmi2, pmix, pmix_v2 to pmix_v6",
@@ -31,6 +31,7 @@ void check_mpi_default(std::string_view type, const Report& report) {
 
 void check_controller_features(const Config& config, const Report& report) {
   if (config.job_comp_type == "jobcomp/kafka") require_feature(BuildFeature::kafka, "JobCompType", report);
+  if (config.job_comp_type == "jobcomp/lua") require_feature(BuildFeature::lua, "JobCompType", report);
   if (has_burst_buffers(config)) require_feature(BuildFeature::lua, "BurstBufferType", report);
   for (const std::string_view plugin : split_list(config.job_submit_plugins))
     if (plugin == "lua" || plugin == "job_submit/lua") require_feature(BuildFeature::lua, "JobSubmitPlugins", report);
@@ -40,9 +41,6 @@ void check_node_features(const Config& config, const Report& report) {
   if (config.acct_gather_energy_type.contains("ipmi"))
     require_feature(BuildFeature::ipmi, "AcctGatherEnergyType", report);
   if (writes_hdf5(config)) require_feature(BuildFeature::hdf5, "AcctGatherProfileType", report);
-  for (const std::string_view tres : split_list(config.accounting_storage_tres))
-    if (same_word(tres, "fs/lustre") || lower(tres).starts_with("ic/"))
-      report.warning("AccountingStorageTRES", fmt::format("{} is recorded only in profiles, not in accounting", tres));
   if (config.use_pam) require_feature(BuildFeature::pam, "UsePAM", report);
   check_mpi_default(config.mpi_default, report);
 }

@@ -5,11 +5,11 @@
 #include <map>
 #include <set>
 
-#include "conf/ignored_values.hpp"
 #include "conf/leniency.hpp"
 #include "conf/plugin_files.hpp"
 #include "conf/power.hpp"
 #include "conf/records.hpp"
+#include "conf/references.hpp"
 #include "conf/slurm_keys.hpp"
 #include "conf/support.hpp"
 #include "fmt/format.h"
@@ -43,7 +43,8 @@ class SlurmConfReader {
     derive();
     check();
     check_power();
-    for (IgnoredValue& each : ignored_values(config_)) warning(each.key, std::move(each.message));
+    check_options();
+    check_references(config_, [this](std::string_view key) { return at(key); });
     read_plugins(include);
     return std::move(config_);
   }
@@ -89,7 +90,7 @@ class SlurmConfReader {
       return report.error("PowerAction", action.name + " needs Location=slurmctld or Location=slurmd");
     if (action.argv.empty()) return report.error("PowerAction", action.name + " needs Program=");
     if (!action.argv.front().starts_with('/'))
-      return report.warning("PowerAction", action.name + " is ignored: Program must be an absolute path");
+      return report.critical("PowerAction", action.name + " needs an absolute path as Program");
     if (find_power_action(config_, action.name))
       return report.warning("PowerAction", action.name + " is defined more than once; using the first definition");
     action.on_node = location == "slurmd";
@@ -101,6 +102,8 @@ class SlurmConfReader {
       if (!same_word(line.pairs[0].key, "SlurmctldHost")) continue;
       const Report report{out_, line.file, line.number};
       const std::string& value = line.pairs[0].value;
+      if (line.pairs.size() > 1)
+        report.critical("SlurmctldHost", fmt::format("'{}' does not belong on this line", line.pairs[1].key));
       ControllerHost host{value, value};
       if (auto open = value.find('('); open != value.npos) {
         if (!value.ends_with(')') || value.find_first_of("()", open + 1) != value.size() - 1) {
@@ -200,7 +203,6 @@ class SlurmConfReader {
     c.keepalive_interval = c.comm_params.keepalive_interval.value_or(c.keepalive_interval);
     c.keepalive_probes = c.comm_params.keepalive_probes.value_or(c.keepalive_probes);
     c.keepalive_time = c.comm_params.keepalive_time.value_or(c.keepalive_time);
-    warn_of_wrong("CommunicationParameters", c.comm_params.wrong());
     follow_prep_plugins();
     complete_plugin_names();
   }
@@ -212,9 +214,10 @@ class SlurmConfReader {
       if (!plugin.empty()) plugin = prefix + lower(plugin.substr(plugin.find('/') + 1));
     };
     complete(c.metrics_type, "metrics/");
+    complete(c.acct_gather_profile_type, "acct_gather_profile/");
     if ((c.prolog_flags & kPrologContain) == 0) {
-      if (given("JobContainerType") && !has_option("none,job_container/none,job_container/tmpfs", c.job_container_plugin))
-        warning("JobContainerType", "has no effect without PrologFlags=Contain");
+      if (given("JobContainerType") && !has_option("none,job_container/none,namespace/none,job_container/tmpfs", c.job_container_plugin))
+        critical("JobContainerType", "needs PrologFlags=Contain");
       return;
     }
     complete(c.namespace_type, "namespace/");
@@ -229,14 +232,40 @@ class SlurmConfReader {
     if (c.runs_prologs) return;
     for (const auto& [key, programs] : {std::pair{"Prolog", &c.prolog}, {"Epilog", &c.epilog},
                                         {"PrologSlurmctld", &c.prolog_slurmctld}, {"EpilogSlurmctld", &c.epilog_slurmctld}})
-      if (!std::exchange(*programs, {}).empty()) warning(key, "is not run, because PrEpPlugins lacks prep/script");
+      if (!std::exchange(*programs, {}).empty())
+        at(key).critical(key, "is not run, because PrEpPlugins lacks prep/script", key);
   }
 
-  void warn_of_wrong(std::string_view key, const std::vector<WrongOption>& options) {
-    for (const WrongOption& each : options)
-      warning(key,
-              fmt::format("{} is ignored: {}", each.name,
-                          each.why.empty() ? fmt::format("'{}' is not a number in its range", each.value) : each.why));
+  void check_options() {
+    const Config& c = config_;
+    for (const auto& [key, wrong] : {std::pair{"AuthInfo", c.authinfo.wrong()},
+                                     {"CommunicationParameters", c.comm_params.wrong()},
+                                     {"DependencyParameters", c.dependency_params.wrong()},
+                                     {"JobAcctGatherParams", c.job_acct_gather_params.wrong()},
+                                     {"JobCompParams", c.job_comp_params.wrong()},
+                                     {"LaunchParameters", c.launch_params.wrong()},
+                                     {"MCSParameters", c.mcs_plugin_params.wrong()},
+                                     {"PreemptParameters", c.preempt_params.wrong()},
+                                     {"SchedulerParameters", c.sched_params.wrong()},
+                                     {"ScronParameters", c.scron_params.wrong()},
+                                     {"SlurmctldParameters", c.slurmctld_params.wrong()},
+                                     {"SlurmdParameters", c.slurmd_params.wrong()},
+                                     {"SwitchParameters", c.switch_param.wrong()},
+                                     {"TopologyParam", c.topology_param.wrong()},
+                                     {"X11Parameters", c.x11_params.wrong()}})
+      if (!wrong.empty()) report_options(at(key), key, wrong);
+    for (const auto& [key, list] : {std::pair{"AccountingStorageParameters", &c.accounting_storage_params},
+                                    {"AuthAltParameters", &c.authalt_params},
+                                    {"LaunchParameters", &c.launch_params.text()},
+                                    {"LicenseParameters", &c.license_params},
+                                    {"MetricsParameters", &c.metrics_params},
+                                    {"MpiParams", &c.mpi_params}})
+      if (!list->empty()) report_options(at(key), key, wrong_plain_options(key, *list));
+    if (!c.slurmctld_params.exits_at_max_dbd_msgs() && !same_word(c.slurmctld_params.max_dbd_msg_action, "discard"))
+      critical("SlurmctldParameters", "max_dbd_msg_action must be 'discard' or 'exit'");
+    if (const std::string& priority = c.sched_params.bf_hetjob_prio;
+        !priority.empty() && !has_option("min,avg,max", priority))
+      critical("SchedulerParameters", "bf_hetjob_prio must be 'min', 'avg' or 'max'");
   }
 
   /// For what is to say about a key: the line where it stands.
@@ -248,7 +277,8 @@ class SlurmConfReader {
   void error(std::string_view key, std::string message) { at(key).error(key, std::move(message)); }
   void warning(std::string_view key, std::string message) { at(key).warning(key, std::move(message)); }
 
-  /// Warnings only, because the first release ran with anything in these keys.
+  void critical(std::string_view key, std::string message) { at(key).critical(key, std::move(message)); }
+
   void check_power() {
     const Config& c = config_;
     if (!has_power_programs(c) &&
@@ -257,31 +287,22 @@ class SlurmConfReader {
               "power saving is off; it needs SuspendProgram, ResumeProgram and a SuspendTime");
     const auto absolute = [&](std::string_view key, const std::string& program) {
       if (!program.empty() && !power_action_of(c, program))
-        warning(key, "must be an absolute path, or the name of a PowerAction");
+        critical(key, "must be an absolute path, or the name of a PowerAction");
     };
     absolute("SuspendProgram", c.suspend_program);
     absolute("ResumeProgram", c.resume_program);
     absolute("ResumeFailProgram", c.resume_fail_program);
     absolute("RebootProgram", c.reboot_program);
     if (const PowerAction* resume = find_power_action(c, c.resume_program); resume && resume->on_node)
-      warning("ResumeProgram",
-              resume->name + " needs Location=slurmctld: it cannot run on a node that is powered down");
+      critical("ResumeProgram",
+               resume->name + " needs Location=slurmctld: it cannot run on a node that is powered down");
     if (const std::string& delay = c.sched_params.delay_boot; !delay.empty())
       if (const auto time = parse_time_s(delay); !time)
-        warning("SchedulerParameters", "delay_boot is ignored: " + time.error().text);
+        critical("SchedulerParameters", "delay_boot: " + time.error().text);
     if (c.sched_params.reduce_completing_frag && c.complete_wait == 0)
       warning("SchedulerParameters", "reduce_completing_frag has no effect without CompleteWait");
-    if (const auto kept = parse_kept_nodes(c.suspend_exc_nodes); !kept)
-      warning("SuspendExcNodes", kept.error().text + "; no idle node is powered down until this is fixed");
-    for (const std::string_view name : split_list(c.suspend_exc_parts))
-      if (std::ranges::count(c.partitions, name, &PartitionDef::name) == 0)
-        warning("SuspendExcParts", fmt::format("unknown partition {}", name));
-    if (const KeptStates states = parse_kept_states(c.suspend_exc_states); !states.unknown.empty())
-      warning("SuspendExcStates", states.unknown + " is ignored; allowed: CLOUD, DOWN, DRAIN, DYNAMIC_FUTURE, DYNAMIC_NORM, "
-                                                   "FAIL, INVALID_REG, MAINTENANCE, NOT_RESPONDING, PLANNED, RESERVED");
   }
 
-  /// Other plugins are warnings, because the first release ran with anything in these keys.
   void read_plugins(const IncludeText& include) {
     Config& c = config_;
     const std::string folder = file_.substr(0, file_.rfind('/') + 1);
@@ -292,7 +313,7 @@ class SlurmConfReader {
       if (const auto text = text_of(path))
         c.helpers = parse_helpers_conf(*text, path, include, out_);
       else
-        warning("NodeFeaturesPlugins", "no feature can be changed without helpers.conf: " + text.error().text);
+        critical("NodeFeaturesPlugins", "no feature can be changed without helpers.conf: " + text.error().text);
     }
     if (!reboot_action(c) && !std::ranges::all_of(c.helpers.features, &HelpersConf::Feature::rebootless))
       warning("NodeFeaturesPlugins", "features without Flags=rebootless need a RebootProgram, except on cloud nodes");
@@ -347,31 +368,19 @@ class SlurmConfReader {
     if (c.launch_params.enable_nss_slurm && c.launch_params.disable_send_gids)
       error("LaunchParameters", "enable_nss_slurm cannot be combined with disable_send_gids");
     if (c.job_comp_type == "jobcomp/kafka" && !given("JobCompLoc"))
-      warning("JobCompType",
-              "jobcomp/kafka needs JobCompLoc, a librdkafka properties file; records are queued until it is set");
+      critical("JobCompType", "jobcomp/kafka needs JobCompLoc, a librdkafka properties file");
     if (c.job_comp_type == "jobcomp/elasticsearch" && !given("JobCompLoc"))
-      warning("JobCompType",
-              "jobcomp/elasticsearch needs JobCompLoc=http://HOST:9200/INDEX/_doc; records are queued until it is set");
+      critical("JobCompType", "jobcomp/elasticsearch needs JobCompLoc=http://HOST:9200/INDEX/_doc");
     if (c.topology_plugin == "topology/3d_torus")
       warning("TopologyPlugin", "topology/3d_torus does not reorder the nodes; use torus3d in topology.yaml instead");
     if (c.job_comp_params.enable_job_start && c.job_comp_type != "jobcomp/kafka")
       warning("JobCompParams", "enable_job_start has no effect without JobCompType=jobcomp/kafka");
-    warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
-    warn_of_wrong("PreemptParameters", c.preempt_params.wrong());
-    warn_of_wrong("SwitchParameters", c.switch_param.wrong());
-    warn_of_wrong("AuthInfo", c.authinfo.wrong());
-    warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
-    if (!c.slurmctld_params.exits_at_max_dbd_msgs() && !same_word(c.slurmctld_params.max_dbd_msg_action, "discard"))
-      warning("SlurmctldParameters", "max_dbd_msg_action is ignored: it must be 'discard' or 'exit'");
-    if (!c.sched_params.bf_hetjob_prio.empty() && c.sched_params.het_priority() == model::HetPriority::first)
-      warning("SchedulerParameters", "bf_hetjob_prio is ignored: it must be 'min', 'avg' or 'max'");
     if (c.sched_params.bf_max_job_test > model::kBackfillPlansMax)
       warning("SchedulerParameters",
               fmt::format("bf_max_job_test is reduced to {}; jobs beyond that are still backfilled",
                           model::kBackfillPlansMax));
     if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
       error("PriorityWeightTRES", good.error().text);
-    // Warnings only, because the first release ran with these.
     if (c.select_type == "select/linear" && counts_processors())
       warning("SelectTypeParameters",
               "select/linear allocates whole nodes; Slurm rejects CR_CPU, CR_Core and CR_Socket with it");

@@ -285,9 +285,7 @@ TEST(SlurmConf, what_slurm_corrects_is_a_warning_at_its_line) {
            {"NodeName=x CPUs=0", "CPUs: '0' is out of range; using 1"},
            {"NodeName=x CPUs=5 Sockets=2 CoresPerSocket=2", "CPUs: 5 does not match"},
            {"NodeName=x Sockets=2 SocketsPerBoard=2", "Sockets: is ignored because SocketsPerBoard is set"},
-           {"NodeName=x RealMemory=10 MemSpecLimit=10", "MemSpecLimit: ignored"},
            {"PartitionName=q Nodes=n1 OverSubscribe=YES:1", "OverSubscribe: 'YES:1' is out of range; using NO"},
-           {"DownNodes=zz", "DownNodes: ignored: unknown node 'zz'"},
        }) {
     const Parsed p = with(line + "\n");
     EXPECT_TRUE(p.config) << line;
@@ -295,9 +293,28 @@ TEST(SlurmConf, what_slurm_corrects_is_a_warning_at_its_line) {
   }
 }
 
+TEST(SlurmConf, a_rule_that_would_be_lost_is_an_error_but_leaves_the_file_readable) {
+  for (const char* line :
+       {"NodeName=x RealMemory=10 MemSpecLimit=10", "DownNodes=zz", "CpuFreqGovernors=Powersafe",
+        "AccountingStoreFlags=job_scrpt", "AccountingStorageEnforce=limits", "JobSubmitPlugins=throttle",
+        "SchedulerParameters=jobs_per_user_per_hour=2", "PartitionName=q AllowAccounts=a,b DenyAccounts=b"}) {
+    const Parsed p = with(line + std::string("\n"));
+    EXPECT_TRUE(p.config) << line;
+    EXPECT_FALSE(check_enforceable(p.diagnostics)) << line;
+  }
+}
+
+TEST(SlurmConf, the_case_of_a_plugin_does_not_turn_it_off) {
+  const Parsed p = with("ProctrackType=proctrack/CGROUP\nJobSubmitPlugins=Lua\n");
+  EXPECT_EQ(p.config->proctrack_type, "proctrack/cgroup");
+  EXPECT_EQ(p.config->job_submit_plugins, "lua");
+}
+
 TEST(SlurmConf, warnings_do_not_add_up_to_an_error_nor_hide_one) {
-  EXPECT_TRUE(with("DownNodes=gone[1-3000]\n").config);
-  EXPECT_FALSE(with("DownNodes=gone[1-3000]\nPreemptMode=CANCEL\n").config);
+  std::string repeated;
+  for (int i = 0; i < 3000; ++i) repeated += "KillWait=1\n";
+  EXPECT_TRUE(with(repeated).config);
+  EXPECT_FALSE(with(repeated + "PreemptMode=CANCEL\n").config);
 }
 
 TEST(SlurmConf, what_has_no_effect_is_said_once) {
@@ -318,7 +335,8 @@ TEST(SlurmConf, energy_that_is_not_measured_is_said) {
   for (const char* measured : {"acct_gather_energy/none", "acct_gather_energy/rapl", "acct_gather_energy/pm_counters"})
     EXPECT_EQ(said(measured), "") << measured;
   EXPECT_EQ(said("acct_gather_energy/rapl,acct_gather_energy/xcc"),
-            "slurm.conf:5: warning: AcctGatherEnergyType: xcc is not implemented: its energy is not counted\n");
+            "slurm.conf:5: error: AcctGatherEnergyType: xcc is not implemented: its energy is not counted (to run "
+            "without it, add WaivedSettings=AcctGatherEnergyType:xcc to flurm.conf)\n");
 }
 
 TEST(SlurmConf, old_names_of_the_controller) {

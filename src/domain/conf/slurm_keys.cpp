@@ -47,6 +47,18 @@ template <auto member>
 Key<Config> options(std::string_view name) {
   return {.name = name, .custom = set_options<member, Config>};
 }
+/// The types of plugins, with commas between alternatives.
+constexpr char kEnergyType[] = "acct_gather_energy", kFilesystemType[] = "acct_gather_filesystem",
+               kInterconnectType[] = "acct_gather_interconnect", kProfileType[] = "acct_gather_profile", kAuthType[] = "auth",
+               kBurstBufferType[] = "burst_buffer", kJobSubmitType[] = "job_submit", kMetricsType[] = "metrics",
+               kNamespaceType[] = "namespace,job_container", kNodeFeaturesType[] = "node_features", kPrepType[] = "prep";
+template <std::string Config::* member, const char* type>
+Key<Config> plugins(std::string_view name) {
+  return own<Config>(name, [](std::string_view value, Config& out) -> Result<void> {
+    FLURM_TRY(out.*member, parse_plugins(value, type));
+    return {};
+  });
+}
 Key<Config> gone(std::string_view name, std::string_view why) { return {.name = name, .removed = why}; }
 
 /// Accepted for Slurm's sake; nothing is kept.
@@ -93,22 +105,22 @@ std::span<const Key<Config>> slurm_keys() {
       choice("AccountingStorageType", &C::accounting_storage_type, kAccountingStorageTypes),
       plain("AccountingStorageUser", &C::accounting_storage_user),
       own<C>("AccountingStoreFlags", special::accounting_store_flags),
-      plain("AcctGatherEnergyType", &C::acct_gather_energy_type),
-      plain("AcctGatherFilesystemType", &C::acct_gather_filesystem_type),
+      plugins<&C::acct_gather_energy_type, kEnergyType>("AcctGatherEnergyType"),
+      plugins<&C::acct_gather_filesystem_type, kFilesystemType>("AcctGatherFilesystemType"),
       own<C>("AcctGatherInfinibandType", special::infiniband_type),
-      plain("AcctGatherInterconnectType", &C::acct_gather_interconnect_type),
+      plugins<&C::acct_gather_interconnect_type, kInterconnectType>("AcctGatherInterconnectType"),
       plain("AcctGatherNodeFreq", &C::acct_gather_node_freq),
-      plain("AcctGatherProfileType", &C::acct_gather_profile_type),
+      plugins<&C::acct_gather_profile_type, kProfileType>("AcctGatherProfileType"),
       plain("AllowSpecResourcesUsage", &C::allow_spec_resources_usage),
       plain("AuthAltParameters", &C::authalt_params),
-      plain("AuthAltTypes", &C::authalttypes),
+      plugins<&C::authalttypes, kAuthType>("AuthAltTypes"),
       options<&C::authinfo>("AuthInfo"),
       choice("AuthType", &C::authtype, kAuthTypes),
       plain("BatchStartTimeout", &C::batch_start_timeout),
       own<C>("BcastExclude", special::bcast_exclude),
       plain("BcastParameters", &C::bcast_parameters),
       own<C>("BurstBufferParameters", unused),
-      plain("BurstBufferType", &C::bb_type),
+      plugins<&C::bb_type, kBurstBufferType>("BurstBufferType"),
       plain("CertgenParameters", &C::certgen_params),
       plain("CertgenType", &C::certgen_type),
       plain("CertmgrParameters", &C::certmgr_params),
@@ -166,12 +178,12 @@ std::span<const Key<Config>> slurm_keys() {
       plain("JobCompPort", &C::job_comp_port),
       choice("JobCompType", &C::job_comp_type, kJobCompTypes),
       plain("JobCompUser", &C::job_comp_user),
-      plain("JobContainerType", &C::job_container_plugin),
+      plugins<&C::job_container_plugin, kNamespaceType>("JobContainerType"),
       plain("JobCredentialPrivateKey", &C::job_credential_private_key),
       plain("JobCredentialPublicCertificate", &C::job_credential_public_certificate),
       bounded("JobFileAppend", &C::job_file_append, 0, 1),
       own<C>("JobRequeue", special::job_requeue),
-      plain("JobSubmitPlugins", &C::job_submit_plugins),
+      plugins<&C::job_submit_plugins, kJobSubmitType>("JobSubmitPlugins"),
       bounded("KeepAliveTime", &C::keepalive_time, 0, 0x7fffffff),
       plain("KillOnBadExit", &C::kill_on_bad_exit),
       plain("KillWait", &C::kill_wait),
@@ -197,12 +209,12 @@ std::span<const Key<Config>> slurm_keys() {
       plain("MessageTimeout", &C::msg_timeout),
       plain("MetricsAuthUsers", &C::metrics_auth_users),
       plain("MetricsParameters", &C::metrics_params),
-      plain("MetricsType", &C::metrics_type),
+      plugins<&C::metrics_type, kMetricsType>("MetricsType"),
       bounded("MinJobAge", &C::min_job_age, 2),
       own<C>("MpiDefault", special::mpi_default),
       plain("MpiParams", &C::mpi_params),
-      plain("NamespaceType", &C::namespace_type),
-      plain("NodeFeaturesPlugins", &C::node_features_plugins),
+      plugins<&C::namespace_type, kNamespaceType>("NamespaceType"),
+      plugins<&C::node_features_plugins, kNodeFeaturesType>("NodeFeaturesPlugins"),
       plain("OverTimeLimit", &C::over_time_limit),
       plain("PluginDir", &C::plugindir),
       plain("PlugStackConfig", &C::plugstack),
@@ -213,7 +225,7 @@ std::span<const Key<Config>> slurm_keys() {
       options<&C::preempt_params>("PreemptParameters"),
       choice("PreemptType", &C::preempt_type, kPreemptTypes),
       plain("PrEpParameters", &C::prep_params),
-      plain("PrEpPlugins", &C::prep_plugins),
+      plugins<&C::prep_plugins, kPrepType>("PrEpPlugins"),
       timed("PriorityCalcPeriod", &C::priority_calc_period, Kind::minutes_as_seconds),
       timed("PriorityDecayHalfLife", &C::priority_decay_hl, Kind::minutes_as_seconds),
       plain("PriorityFavorSmall", &C::priority_favor_small),

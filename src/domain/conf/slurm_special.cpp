@@ -111,7 +111,8 @@ Result<void> check_tres_weights(std::string_view weights) {
     double weight = 0;
     const auto [unit, error] = std::from_chars(value.data(), end, weight);
     if (error != std::errc{} || !std::isfinite(weight) ||
-        (unit != end && !std::string_view("kmgtp").contains(lower_letter(*unit))))
+        (unit != end && !(std::string_view("kmgtp").contains(lower_letter(*unit)) &&
+                          (unit + 1 == end || has_option("b,ib", std::string_view(unit + 1, end))))))
       return fail(Errc::einval,
                   "'{}' is not a valid weight; allowed: name=number with an optional suffix K, M, G, T or P", part);
     if (!name.contains('/') && std::ranges::none_of(model::kPlainTres, [&](auto known) { return same_word(known, name); }))
@@ -180,7 +181,9 @@ Result<void> health_check_node_state(std::string_view value, Config& out) {
 }
 
 Result<void> infiniband_type(std::string_view value, Config& out) {
-  out.acct_gather_interconnect_type = value;
+  if (!has_option("none,ofed", value.substr(value.find('/') + 1)))
+    return fail(Errc::einval, "'{}' is not allowed; allowed: acct_gather_infiniband/ofed, none", value);
+  FLURM_TRY(out.acct_gather_interconnect_type, parse_plugins(value, "acct_gather_infiniband,acct_gather_interconnect"));
   if (auto at = value.find("infiniband"); at != value.npos)
     out.acct_gather_interconnect_type.replace(at, 10, "interconnect");
   return {};

@@ -117,7 +117,7 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
   return kKeys;
 }
 
-/// Warnings only, because the first release ran with anything in these keys.
+/// Warnings only, because no rule depends on these keys.
 void read_log_keys(SlurmdbdConf& conf, const Report& report) {
   if (const auto level = parse_log_level(conf.debug_level_syslog))
     conf.syslog_level = *level;
@@ -129,25 +129,46 @@ void read_log_keys(SlurmdbdConf& conf, const Report& report) {
     report.warning("LogTimeFormat", "is ignored: " + format.error().text);
 }
 
+void check_storage(const SlurmdbdConf& conf, const std::vector<Line>& lines, const Report& report) {
+  const auto is_set = [&](std::string_view key) {
+    return std::ranges::any_of(lines, [&](const Line& line) { return same_word(line.pairs[0].key, key); });
+  };
+  const auto has_parameter = [&](std::string_view name) { return has_option(conf.storage_parameters, name); };
+  if ((has_parameter("SSL_CERT") || has_parameter("SSL_KEY")) && !has_parameter("SSL_CA"))
+    report.critical("StorageParameters", "SSL_CERT and SSL_KEY do not turn on TLS without SSL_CA");
+  if (conf.storage_type != "accounting_storage/sqlite") return;
+  if (!conf.dbd_backup_host.empty())
+    report.critical("DbdBackupHost", "needs MariaDB or PostgreSQL: with SQLite, that host would have a second database");
+  if (is_set("StorageType")) return;
+  const std::string way_out = "set StorageType to accounting_storage/mysql, accounting_storage/pgsql or accounting_storage/sqlite";
+  for (const char* key : {"StorageBackupHost", "StorageHost", "StorageParameters", "StoragePass", "StoragePassScript",
+                          "StoragePort", "StorageUser"})
+    if (is_set(key)) return report.critical(key, "is for a database server, but the default is SQLite; " + way_out);
+  if (!conf.storage_loc.contains('/'))
+    report.critical("StorageLoc", "looks like the name of a database, but the default is SQLite; " + way_out);
+}
+
 }  // namespace
 
 Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::string& file, const IncludeText& include,
                                          std::vector<Diagnostic>& out) {
   FLURM_TRY(SlurmdbdConf conf, parse_key_file(slurmdbd_keys(), text, file, include, out));
   std::vector<Diagnostic> reported;
-  check_support("slurmdbd.conf", read_lines(text, file, include, reported).lines, out);
-  read_log_keys(conf, {out, file, 0});
-  if (const auto known = parse_flags(conf.private_data, kPrivateDataWords); !known && !conf.private_data.empty())
-    Report{out, file, 0}.warning("PrivateData", "data may stay public: " + known.error().text);
-  for (const WrongOption& each : conf.comm_params.wrong())
-    Report{out, file, 0}.warning("CommunicationParameters",
-                                 fmt::format("{} is ignored: invalid value '{}'", each.name, each.value));
-  if (has_option(conf.storage_parameters, "SSL_CERT") && !has_option(conf.storage_parameters, "SSL_CA"))
-    Report{out, file, 0}.warning("StorageParameters", "SSL_CERT and SSL_KEY have no effect without SSL_CA");
-  if (!conf.dbd_backup_host.empty() && conf.storage_type == "accounting_storage/sqlite")
-    Report{out, file, 0}.warning("DbdBackupHost",
-                                 "is ignored: it needs MariaDB or PostgreSQL. Do not start a second flurmdbd on SQLite, "
-                                 "since it would have its own database");
+  const std::vector<Line> lines = read_lines(text, file, include, reported).lines;
+  const Report report{out, file, 0};
+  check_support("slurmdbd.conf", lines, out);
+  read_log_keys(conf, report);
+  if (const auto known = parse_flags(conf.private_data, kPrivateDataWords); !known)
+    report.critical("PrivateData", known.error().text);
+  if (const auto types = parse_plugins(conf.auth_alt_types, "auth"); !types)
+    report.critical("AuthAltTypes", types.error().text);
+  report_options(report, "AuthInfo", conf.auth_info.wrong());
+  report_options(report, "CommunicationParameters", conf.comm_params.wrong());
+  for (const auto& [key, list] : {std::pair{"AuthAltParameters", &conf.auth_alt_parameters},
+                                  {"Parameters", &conf.parameters},
+                                  {"StorageParameters", &conf.storage_parameters}})
+    report_options(report, key, wrong_plain_options(key, *list));
+  check_storage(conf, lines, report);
   if (conf.storage_type != "accounting_storage/sqlite" && !is_built_with(BuildFeature::sql_servers)) {
     Report{out, file, 0}.error("StorageType", missing_feature_message(BuildFeature::sql_servers));
     return fail(Errc::einval, "{}", to_string(out.back()));

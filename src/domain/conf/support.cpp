@@ -2,6 +2,7 @@
 #include "conf/support.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <numeric>
 #include <set>
 
@@ -82,41 +83,65 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return row.back();
 }
 
+/// What the site probably meant; empty if nothing known is close.
 std::string suggestion_for(const Setting& unknown) {
   if (unknown.file == "slurm.conf" && find_setting("flurm.conf", "", unknown.name)) return "; it belongs in flurm.conf";
-  std::string best;
+  std::string best, elsewhere;
   std::size_t least = 3;
   for (const Setting& row : all_settings()) {
     const std::size_t a = row.name.size(), b = unknown.name.size();
-    if (row.file != unknown.file || row.within != unknown.within || std::max(a, b) - std::min(a, b) >= least) continue;
-    if (const std::size_t distance = edit_distance(unknown.name, row.name); distance < least) {
+    if (row.file != unknown.file || std::max(a, b) - std::min(a, b) >= least) continue;
+    if (row.within != unknown.within) {
+      if (row.state == Setting::State::supported && elsewhere.empty() && same_word(row.name, unknown.name))
+        elsewhere = row.within.empty() ? "; it needs a line of its own" : fmt::format("; it belongs to {}", row.within);
+    } else if (const std::size_t distance = edit_distance(unknown.name, row.name); distance < least) {
       least = distance;
       best = fmt::format("; did you mean {}?", row.name);
     }
   }
-  return best;
+  return best.empty() ? elsewhere : best;
 }
 
-void warn_of_setting(const Setting& setting, const Report& report) {
+/// Slurm's clients read slurm.conf too. So it may have the keys of a later Slurm, and options that Slurm has dropped
+/// and ignores. A name that resembles nothing known is taken for one of those.
+bool may_be_slurms(const Setting& unknown, const std::string& suggestion) {
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
+  if (!suggestion.empty() || !std::ranges::all_of(unknown.name, is_plain) || unknown.within.ends_with("Type") ||
+      unknown.within.ends_with("Types"))
+    return false;
+  return unknown.file == "slurm.conf" ||
+         (unknown.file == "slurmdbd.conf" && !unknown.within.empty() &&
+          find_setting("slurm.conf", unknown.within, unknown.name));
+}
+
+void report_setting(const Setting& setting, const Report& report) {
   const bool is_option = !setting.within.empty() && !begins_record(setting.within);
   const std::string_view key = is_option ? setting.within : setting.name;
-  std::string message = fmt::format("{}is {}", is_option ? setting.name + " " : "", setting.verdict());
-  if (setting.state == Setting::State::critical) return report.critical(key, std::move(message));
-  if (setting.state != Setting::State::unknown) return report.warning(key, std::move(message));
+  const std::string subject = is_option ? setting.name + " " : "";
+  const std::string waiver = setting.within.empty() ? setting.name : fmt::format("{}:{}", setting.within, setting.name);
+  const std::string message = fmt::format("{}is {}", subject, setting.verdict());
+  if (setting.state == Setting::State::critical) return report.critical(key, message, waiver);
+  if (setting.state != Setting::State::unknown) return report.warning(key, message);
   const auto is_refusal = [&](const Diagnostic& each) {
-    return each.severity == Severity::error && each.line == report.line && same_word(each.key, key);
+    return each.severity == Severity::error && each.waiver.empty() && each.line == report.line &&
+           each.file == report.file && same_word(each.key, key);
   };
-  if (std::ranges::none_of(report.out, is_refusal)) report.warning(key, message + suggestion_for(setting));
+  if (std::ranges::any_of(report.out, is_refusal)) return;
+  const std::string suggestion = suggestion_for(setting);
+  if (setting.within == "DebugFlags" || may_be_slurms(setting, suggestion))
+    report.warning(key, message + suggestion);
+  else
+    report.critical(key, fmt::format("{}is unknown{}", subject, suggestion), waiver);
 }
 
 /// NodeName="n1 BasePath=/a" names two nodes, and sets no path.
-void warn_of_quoted_keys(std::string_view kind, const Line& line, std::vector<Diagnostic>& out) {
+void report_quoted_keys(std::string_view kind, const Line& line, std::vector<Diagnostic>& out) {
   for (const Pair& pair : line.pairs) {
     const std::size_t space = pair.value.find(' '), equals = pair.value.find('=', space);
     if (equals == std::string::npos) continue;
     const std::string word = pair.value.substr(space + 1, equals - space - 1);
-    if (find_setting(kind, "", word))
-      Report{out, line.file, line.number}.warning(
+    if (find_setting(kind, "", word) && !same_word(pair.key, "Reason"))
+      Report{out, line.file, line.number}.critical(
           pair.key, fmt::format("{}= is inside the quotes, so it is part of this value", word));
   }
 }
@@ -161,8 +186,8 @@ std::vector<UsedSetting> settings_in(std::string_view kind, std::span<const Line
 
 void check_support(std::string_view kind, std::span<const Line> lines, std::vector<Diagnostic>& out) {
   for (const auto& [setting, line] : settings_in(kind, lines))
-    if (setting.state > Setting::State::not_needed) warn_of_setting(setting, {out, line->file, line->number});
-  for (const Line& line : lines) warn_of_quoted_keys(kind, line, out);
+    if (setting.state > Setting::State::not_needed) report_setting(setting, {out, line->file, line->number});
+  for (const Line& line : lines) report_quoted_keys(kind, line, out);
 }
 
 void check_file_support(std::string_view kind, const std::string& path, const IncludeText& read,
@@ -179,11 +204,5 @@ void check_file_support(std::string_view kind, const std::string& path, const In
 }
 
 bool is_companion(std::string_view kind) { return companion_kinds().contains(kind); }
-
-void check_companions(const std::string& slurm_conf, const IncludeText& read, std::vector<Diagnostic>& out) {
-  const std::string directory = slurm_conf.substr(0, slurm_conf.rfind('/') + 1);
-  for (const std::string_view kind : companion_kinds())
-    check_file_support(kind, directory + std::string(kind), read, out);
-}
 
 }  // namespace flurm::conf

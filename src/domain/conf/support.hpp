@@ -1,4 +1,4 @@
-// conf/support.hpp — warnings for the settings of a file that are not implemented or unknown.
+// conf/support.hpp — diagnostics for the settings of a file that are not implemented or unknown.
 //
 // The parsers of Slurm's files skip the keys that they do not read, and rely on these functions to report them.
 #pragma once
@@ -28,7 +28,5 @@ void check_file_support(std::string_view kind, const std::string& path, const In
 
 /// Whether controllers or nodes look for a file of this name beside slurm.conf.
 bool is_companion(std::string_view kind);
-/// Checks all those files.
-void check_companions(const std::string& slurm_conf, const IncludeText& read, std::vector<Diagnostic>& out);
 
 }  // namespace flurm::conf

@@ -29,7 +29,7 @@ struct Key {
   Kind kind = Kind::plain;
   std::uint64_t low = 0, high = std::numeric_limits<std::uint64_t>::max();
   std::span<const Word> words = {};
-  /// For a string that is one of few, or a comma list of them: the list. Empty: anything.
+  /// For a string that is one of few: the list, in lower case. Empty: anything.
   std::span<const Word> choices = {};
   /// For a value with a grammar of its own.
   Result<void> (*custom)(std::string_view value, T& out) = nullptr;
@@ -89,12 +89,8 @@ Result<void> apply(const Key<T>& key, std::string_view value, T& out) {
     T& out;
     Result<void> operator()(std::monostate) const { return {}; }
     Result<void> operator()(std::string T::*member) const {
-      if (!key.choices.empty())
-        for (std::string_view part : split_list(value)) {
-          auto known = parse_word(part, key.choices);
-          if (!known) return fail(known.error());
-        }
-      out.*member = value;
+      if (!key.choices.empty() && !value.empty()) FLURM_TRY_VOID(parse_word(value, key.choices));
+      out.*member = key.choices.empty() ? std::string(value) : lower(value);
       return {};
     }
     Result<void> operator()(bool T::*member) const {
@@ -117,6 +113,21 @@ template <auto member, class T>
 Result<void> set_options(std::string_view value, T& out) {
   out.*member = value;
   return {};
+}
+
+inline void report_options(const Report& report, std::string_view key, const std::vector<WrongOption>& wrong) {
+  for (const WrongOption& each : wrong) report.critical(key, fmt::format("{} {}", each.name, each.why));
+}
+
+/// Checks a comma list of plugins of `type`, such as "job_submit", and returns it in lower case. `type` is optional
+/// before each name. The support table knows the names.
+inline Result<std::string> parse_plugins(std::string_view value, std::string_view type) {
+  const std::string plugins = lower(value);
+  for (const std::string_view plugin : split_list(plugins))
+    if (const std::size_t slash = plugin.rfind('/');
+        plugin.contains('=') || (slash != plugin.npos && !has_option(type, plugin.substr(0, slash))))
+      return fail(Errc::einval, "'{}' is not allowed; allowed: NAME or {}/NAME", plugin, split_list(type).front());
+  return plugins;
 }
 
 /// The row named `name`, without regard to case.

@@ -402,7 +402,7 @@ Result<std::vector<Described>> describe(const Config& config, const std::string&
     for (const BlockDef& block : conf.blocks) d.units.push_back({block.name, compress_hosts(block.nodes)});
     for (const std::string_view size : split_list(conf.block_sizes)) {
       std::int64_t& value = d.block_sizes.emplace_back(0);
-      (void)std::from_chars(size.data(), size.data() + size.size(), value);
+      if (std::from_chars(size.data(), size.data() + size.size(), value).ptr != size.data() + size.size()) value = 0;
     }
   } else if (plugin == "topology/ring" && !conf.rings.empty()) {
     d.kind = Topology::Kind::ring;

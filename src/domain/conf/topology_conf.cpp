@@ -27,7 +27,10 @@ class TopologyReader {
     if (same_word(key, "SwitchName")) return switch_line(line, report);
     if (same_word(key, "BlockName")) return block_line(line, report, conf_.blocks);
     if (same_word(key, "RingName")) return block_line(line, report, conf_.rings);
-    if (same_word(key, "BlockSizes")) conf_.block_sizes = line.pairs[0].value;
+    if (same_word(key, "BlockSizes"))
+      conf_.block_sizes = line.pairs[0].value;
+    else if (find_setting("topology.conf", "", key))
+      report.critical(key, "cannot begin a line; allowed: SwitchName, BlockName, RingName, BlockSizes");
   }
 
   TopologyConf finish(const std::string& file) {

@@ -74,14 +74,17 @@ class YamlParser {
     yaml_parser_delete(&parser_);
   }
 
-  Result<Yaml> first_document() {
+  Result<Yaml> document() {
     do {
       FLURM_TRY_VOID(advance());
     } while (event_.type == YAML_STREAM_START_EVENT || event_.type == YAML_DOCUMENT_START_EVENT);
     if (event_.type == YAML_STREAM_END_EVENT) return Yaml{};
     FLURM_TRY(Yaml root, node(0));
-    if (event_.data.document_end.implicit) {
+    while (event_.type != YAML_STREAM_END_EVENT) {
       FLURM_TRY_VOID(advance());  // fails on trailing text
+      const bool has_content = event_.type == YAML_SEQUENCE_START_EVENT || event_.type == YAML_MAPPING_START_EVENT ||
+                               (event_.type == YAML_SCALAR_EVENT && event_.data.scalar.length != 0);
+      if (has_content) return fail(Errc::einval, "line {}: a second document begins; remove the '---' before it", line());
     }
     return root;
   }
@@ -193,7 +196,7 @@ std::optional<bool> yaml_bool(std::string_view word) {
 
 Result<Yaml> parse_yaml(std::string_view text) {
   if (text.size() > kYamlBytesMax) return fail(Errc::einval, "the file is larger than {} bytes", kYamlBytesMax);
-  Result<Yaml> document = YamlParser(as_utf8(text)).first_document();  // libyaml rejects Latin-1 even in comments
+  Result<Yaml> document = YamlParser(as_utf8(text)).document();  // libyaml rejects Latin-1 even in comments
   if (document && filter_yaml_for_test) filter_yaml_for_test(*document);
   return document;
 }

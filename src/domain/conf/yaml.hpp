@@ -35,7 +35,7 @@ std::string_view kind_name(Yaml::Kind kind);
 inline constexpr std::size_t kYamlBytesMax = 16 << 20, kYamlValuesMax = 1'000'000;
 inline constexpr int kYamlDepthMax = 32;
 
-/// The first document of `text`. Errors: einval, with the line.
+/// The only document of `text`. Errors: einval, with the line.
 Result<Yaml> parse_yaml(std::string_view text);
 
 /// Slurm's spellings: "true", "t", "yes", "y", "on", their opposites, and numbers. Empty is false.

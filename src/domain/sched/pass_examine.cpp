@@ -137,6 +137,11 @@ class Pass::Examination {
       add(JobReason::part_config, "The partition requires a reservation.", "", About::partitions);
       config->flags &= ~model::partition_flag::req_resv;
     }
+    if (view_.books && !config->qos.empty() && acct::partition_qos(*view_.books, &*config) == 0) {
+      add(JobReason::part_config, "The partition's QOS does not exist, so its limits cannot be enforced.", "",
+          About::partitions);
+      config->qos.clear();
+    }
     for (JobReason last = JobReason::none;;) {
       const JobReason reason = partition_reason(job_, info, cluster_, view_.settings, view_.books.get());
       if (reason == JobReason::none || reason == std::exchange(last, reason)) return;

@@ -45,8 +45,6 @@ std::string counted_gres(std::string_view tres) {
 /// SchedulerParameters=requeue_delay says.
 /// Source: slurm 26.05 src/slurmctld/job_mgr.c batch_requeue_fini(), _requeue_delay().
 std::uint32_t requeue_wait_s(const conf::OptionList<conf::AuthOptions>& auth_info, std::optional<std::uint32_t> delay) {
-  for (const conf::WrongOption& each : auth_info.wrong())
-    log(Level::error, "config.no_cred_expire", {{"text", each.value}, {"seconds", auth_info.cred_expire}});
   constexpr std::uint32_t kLongestS = 366 * 24 * 3600;
   return std::min(delay.value_or(auth_info.cred_expire), kLongestS) + 1;
 }
@@ -156,7 +154,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.store_environment = c.store_job_env;
   s.reports_max = c.slurmctld_params.exits_at_max_dbd_msgs() ? 0 : max_dbd_msgs(c);  // 0: nothing is discarded
   s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script" ||
-                       c.job_comp_type == "jobcomp/elasticsearch" || c.job_comp_type == "jobcomp/kafka";
+                       c.job_comp_type == "jobcomp/elasticsearch" || c.job_comp_type == "jobcomp/kafka" ||
+                       c.job_comp_type == "jobcomp/lua";
   s.logs_starts = c.job_comp_type == "jobcomp/kafka" && c.job_comp_params.enable_job_start;
   s.suspend_time = c.suspend_time;
   s.power = {.enabled = conf::saves_power(c),

@@ -1,18 +1,23 @@
 // translate/partition_qos.cpp — see partition_qos.hpp.
 #include "translate/partition_qos.hpp"
 
-#include "base/slurm_numbers.hpp"
-
 namespace flurm::ctld {
 
 Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books) {
-  if (!(config.accounting_storage_enforce & enforce_flag::qos)) return {};
   for (const conf::PartitionDef& partition : config.partitions) {
     const acct::Qos* qos = books.find_qos(partition.qos);
     if (!partition.qos.empty() && (!qos || qos->deleted))
       return fail(Errc::invalid_qos, "partition {0} has QOS={1}, which does not exist; run 'sacctmgr add qos {1}'",
                   partition.name, partition.qos);
   }
+  return {};
+}
+
+Result<void> check_denied_qos(const conf::Config& config, const acct::Books& books) {
+  for (const conf::PartitionDef& partition : config.partitions)
+    for (const std::string_view name : conf::split_list(partition.deny_qos))
+      if (const acct::Qos* qos = books.find_qos(std::string(name)); !qos || qos->deleted)
+        return fail(Errc::invalid_qos, "partition {} has DenyQos={}, which does not exist", partition.name, name);
   return {};
 }
 

@@ -6,8 +6,11 @@
 
 namespace flurm::ctld {
 
-/// With AccountingStorageEnforce=qos every partition's QOS has to be in the books. Errors: invalid_qos.
+/// Every partition's QOS must exist in accounting. Errors: invalid_qos.
 /// Source: slurm 22.05 src/slurmctld/read_config.c _build_single_partitionline_info().
 Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books);
+
+/// The same for DenyQos, where a misspelt name opens the partition.
+Result<void> check_denied_qos(const conf::Config& config, const acct::Books& books);
 
 }  // namespace flurm::ctld

@@ -72,10 +72,31 @@ NodeService::NodeService(NodeContext& node, std::string version, NodeActions act
       started_changed_(node.loop) {
   launcher_.on_node_trouble([this](Errc rc) { registration_.register_node(rc); });
   faults().readiness().on_resumed = [this] { registration_.register_node(); };
+  faults().check_configuration = [this] { return check_configuration(); };
+  permissions_.on_late_change = [this] { check_readiness(); };
+  trust_scripts_of(node_.setup.trusted);
+}
+
+io::Task<std::string> NodeService::check_configuration() {
+  auto checking = permissions_.run();
+  const std::string fault = co_await checking;
+  co_return has_rejected_configuration_
+      ? passing_fault("the configuration has errors; see the log of flurmnd, correct them and run scontrol reconfigure")
+      : fault;
+}
+
+void NodeService::check_readiness() {
+  if (!started_) return;  // the first check is still to come
+  faults().readiness().reconfigured();
+  registration_.register_node();
+}
+
+void NodeService::reject_configuration() {
+  has_rejected_configuration_ = true;
+  check_readiness();
 }
 
 io::Task<void> NodeService::start() {
-  permissions_.start();
   usage_.configure();
   auto finding = launcher_.find_running();
   co_await finding;
@@ -97,7 +118,8 @@ io::Task<void> NodeService::start() {
 }
 
 void NodeService::reconfigured() {
-  permissions_.start();
+  has_rejected_configuration_ = false;
+  trust_scripts_of(node_.setup.trusted);
   usage_.configure();
   faults().readiness().reconfigured();
   registration_.register_node();

@@ -39,6 +39,8 @@ class NodeService {
   io::Task<rpc::Reply> handle(rpc::Request request);
   /// Call after the node's configuration was replaced.
   void reconfigured();
+  /// Drains the node until reconfigured() is called.
+  void reject_configuration();
   GpuList& gpus() { return gpus_; }
   NodeFaults& faults() { return reporter_.faults(); }
   /// What the daemon answers, for docs/reference/protocol/flurmnd.md.
@@ -57,6 +59,8 @@ class NodeService {
   io::Task<rpc::Reply> ping(rpc::Request request);
   io::Task<rpc::Reply> registration_wanted(rpc::Request request);
   io::Task<rpc::Reply> reconfigure(rpc::Request request);
+  io::Task<std::string> check_configuration();
+  void check_readiness();
   io::Task<rpc::Reply> shut_down(rpc::Request request);
   io::Task<rpc::Reply> change_debug_flags(rpc::Request request);
   io::Task<rpc::Reply> change_debug_level(rpc::Request request);
@@ -107,6 +111,7 @@ class NodeService {
   UsageMonitor usage_{node_};
   JobMemoryLimit memory_limit_{node_, reporter_};
   PermissionCheck permissions_{node_};
+  bool has_rejected_configuration_ = false;
   OutputReader output_{node_};
   Condition started_changed_;
   bool started_ = false, checking_health_ = false;

@@ -62,6 +62,12 @@ Result<exec::Fd> lock_spool(const std::string& spool) {
   return lock;
 }
 
+/// Steps have a job's directory in the spool, and those of a slurmd a socket.
+bool has_jobs(const NodeSetup& setup) {
+  const std::string& spool = setup.settings.spool_directory;
+  return !find_spool_files(spool, "job").empty() || !find_spool_files(spool, setup.facts.node_name + "_").empty();
+}
+
 /// problem: why the node should get no jobs; empty if it is ready.
 rpc::WebPage probe_page(const http::Request& request, const std::string& problem) {
   if (request.path == "/")
@@ -99,6 +105,7 @@ class Service {
     };
     configure_lookups();
     signer_ = node_.setup.slurm_user_id;
+    if (!loaded.enforceable) service_.reject_configuration();
   }
 
   Result<void> run() {
@@ -206,8 +213,12 @@ class Service {
   }
 
   void apply(Result<LoadedNode> loaded, const std::vector<std::string>& plugins) {
-    if (!loaded) {
-      log(Level::error, "noded.reconfigure_failed", {{"error", loaded.error().text}});
+    if (!loaded || !loaded->enforceable) {
+      const Error& error = loaded ? loaded->enforceable.error() : loaded.error();
+      log(Level::error, "noded.reconfigure_failed", {{"error", error.text}});
+      // An outage of the name service would drain every node, and a node that was removed cannot be drained.
+      if (error.code != Errc::communications_connection && error.code != Errc::invalid_node_name)
+        service_.reject_configuration();
       return;
     }
     std::string outdated = conf::settings_needing_restart(config_at_start_, loaded->setup.config, conf::Reader::node);
@@ -388,9 +399,16 @@ Result<std::string> print_hardware(const std::string& parameters) {
 }
 
 Result<std::string> check_service(const ServiceOptions& options) {
-  if (options.conf_server.empty()) {
+  NodeOptions node = node_options(options);
+  // A configless daemon that is about to upgrade has set the variable to the files that it has fetched.
+  if (!options.conf_server.empty()) node.conf_file = daemon::slurm_conf_from_environment();
+  if (!node.conf_file.empty()) {
     std::vector<conf::Diagnostic> problems;
-    FLURM_TRY_VOID(load_node(node_options(options), problems));
+    FLURM_TRY(const LoadedNode loaded, load_node(node, problems));
+    FLURM_TRY_VOID(loaded.enforceable);
+    const NodeSetup& setup = loaded.setup;
+    FLURM_TRY_VOID(
+        path_check::require_safe_paths(configured_paths(setup.config, node.conf_file, setup.settings), setup.trusted));
   }
   FLURM_TRY_VOID(try_step_daemon(options.supervisor_program));
   return "flurmnd version " FLURM_VERSION "\n";
@@ -440,6 +458,8 @@ Result<void> run_service(ServiceOptions options) {
   }));
   if (!loaded) return fail(loaded.error());
   const NodeSetup& setup = loaded->setup;
+  // Running jobs would be lost after SlurmdTimeout, so for them the daemon starts, and drains the node.
+  if (!loaded->enforceable && !io::has_inherited() && !has_jobs(setup)) return fail(loaded->enforceable.error());
   daemon::configure_communication(setup.config);
   FLURM_TRY(const std::string host, setup.config.comm_params.no_in_addr_any ? daemon::host_address() : "");
   daemon::Needs needs{.program = "flurmnd",

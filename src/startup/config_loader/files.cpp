@@ -12,6 +12,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "conf/node_files.hpp"
 #include "conf/node_scripts.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/required_features.hpp"
@@ -72,13 +73,14 @@ void load_companions(const std::string& folder, bool configless, LoadedConfig& l
   }
 }
 
-/// Slurm's controller refuses to start with such a script. One that is missing may be meant for other hosts.
-void warn_of_controller_scripts(const conf::Config& config, const conf::Report& report) {
-  for (const auto& [key, scripts] :
-       {std::pair{"PrologSlurmctld", &config.prolog_slurmctld}, {"EpilogSlurmctld", &config.epilog_slurmctld}})
-    for (const std::string_view script : conf::split_list(*scripts, "\n"))
-      if (struct stat about{}; stat(std::string(script).c_str(), &about) == 0 && (about.st_mode & 0111) == 0)
-        report.warning(key, fmt::format("{} is not executable", script));
+/// A file that is there and is not read would lose its rules.
+void check_controller_files(const std::string& folder, std::vector<conf::Diagnostic>& out) {
+  for (const char* name : {"burst_buffer.conf", "helpers.conf", "resources.yaml", "topology.conf", "topology.yaml"}) {
+    const std::string path = folder + name;
+    if (struct stat about{}; lstat(path.c_str(), &about) != 0) continue;
+    if (const auto text = read_text(path); !text) conf::Report{out, path, 0}.critical("", text.error().text);
+    conf::check_file_support(name, path, read_text, out);
+  }
 }
 
 /// The secret where it was not given itself; a file that holds it must be its owner's alone.
@@ -131,6 +133,7 @@ Result<LoadedConfig> load_config(const std::string& path) {
 
 LoadedConfig load_config_text(std::string text, const std::string& path) {
   LoadedConfig loaded;
+  loaded.path = path;
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   const auto include = [&](const std::string& file) -> Result<std::string> {
     auto content = read_text(file);
@@ -146,24 +149,24 @@ LoadedConfig load_config_text(std::string text, const std::string& path) {
   if (const std::string file = folder + "resources.yaml"; config)
     if (const auto resources = read_text(file))
       config->resources = conf::parse_resources_conf(*resources, *config, {loaded.diagnostics, file, 0});
-  if (config) warn_of_controller_scripts(*config, {loaded.diagnostics, path, 0});
-  conf::check_companions(path, read_text, loaded.diagnostics);
+  check_controller_files(folder, loaded.diagnostics);
+  for (const std::string_view name : conf::kNodeFiles)
+    conf::check_node_file(name, folder + std::string(name), read_text, config ? &*config : nullptr,
+                          loaded.node_diagnostics);
   if (config) conf::check_controller_features(*config, {loaded.diagnostics, path, 0});
   if (config && !conf::has_errors(loaded.diagnostics))
     loaded.config = std::make_shared<const conf::Config>(std::move(*config));
   return loaded;
 }
 
-Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<conf::Diagnostic>& out) {
-  const auto refuse = [&](const std::string& why) {
-    conf::Report{out, path, 0}.error("", why);
-    return fail(Errc::einval, "{}", why);
-  };
+Result<conf::FlurmConf> read_flurm_conf(const std::string& path, std::vector<conf::Diagnostic>& out) {
   // A missing one is as good as an empty one; one that is there and is not read would be another cluster's data.
   const Result<std::string> read = read_text(path);
-  if (!read && access(path.c_str(), F_OK) == 0)
-    return refuse(fmt::format("{} cannot be read by user {}", path, geteuid()));
-  const std::string text = read.value_or("");
+  if (!read && access(path.c_str(), F_OK) == 0) {
+    const std::string why = fmt::format("{} cannot be read by user {}", path, geteuid());
+    conf::Report{out, path, 0}.error("", why);
+    return fail(Errc::einval, "{}", why);
+  }
   conf::Environment environment;
   for (const std::string& each : exec::environment_and({}))
     if (const std::size_t equals = each.find('='); each.starts_with("FLURM_") && equals != std::string::npos)
@@ -171,7 +174,16 @@ Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<con
   const auto no_include = [](const std::string&) -> Result<std::string> {
     return fail(Errc::io, "Include is not supported in flurm.conf");
   };
-  FLURM_TRY(conf::FlurmConf conf, conf::parse_flurm_conf(text, path, no_include, environment, out));
+  return conf::parse_flurm_conf(read.value_or(""), path, no_include, environment, out);
+}
+
+Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<conf::Diagnostic>& out) {
+  const auto refuse = [&](const std::string& why) {
+    conf::Report{out, path, 0}.error("", why);
+    return fail(Errc::einval, "{}", why);
+  };
+  FLURM_TRY(conf::FlurmConf conf, read_flurm_conf(path, out));
+  const std::string text = read_text(path).value_or("");
   if (const Result<void> found = find_secret(path, text, conf); !found) return refuse(found.error().text);
   if (const Result<void> web = complete_web_options(conf.web); !web) return refuse(web.error().text);
   return conf;

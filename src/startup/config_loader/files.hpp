@@ -14,11 +14,13 @@
 namespace flurm::site {
 
 struct LoadedConfig {
-  std::shared_ptr<const conf::Config> config;  ///< null when it has errors
+  std::shared_ptr<const conf::Config> config;  ///< null when it has errors, other than critical ones
   /// Texts by name, which is relative to the folder of slurm.conf where the file is inside. A file beside slurm.conf
   /// holds what it includes, so that an included password reaches only those who may read the including file.
   std::map<std::string, std::string> files;
   std::vector<conf::Diagnostic> diagnostics;
+  std::vector<conf::Diagnostic> node_diagnostics{};  ///< of conf::kNodeFiles; they leave `config` in place
+  std::string path{};                                ///< of slurm.conf; empty if it is not from a disk
 
   /// Null where there is no such file.
   const std::string* file(const std::string& name) const;
@@ -29,7 +31,7 @@ struct LoadedConfig {
 unsigned clients_release(const std::string& slurm_conf);
 
 /// Reads slurm.conf and the files beside it. Errors: io when slurm.conf itself cannot be read. What is wrong inside it
-/// stands in `diagnostics`.
+/// stands in `diagnostics`. Whoever runs jobs with it must also call check_rules() of enforcement.hpp.
 Result<LoadedConfig> load_config(const std::string& path);
 /// The same, as if the file at `path` contained `text`.
 LoadedConfig load_config_text(std::string text, const std::string& path);
@@ -37,6 +39,9 @@ LoadedConfig load_config_text(std::string text, const std::string& path);
 /// Reads the flurm.conf at `path`, which need not be there, with the FLURM_ variables of the environment and the
 /// controllers' secret. Errors, which are in `out` too: einval.
 Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<conf::Diagnostic>& out);
+
+/// The same without the secrets, which SlurmUser may be unable to read.
+Result<conf::FlurmConf> read_flurm_conf(const std::string& path, std::vector<conf::Diagnostic>& out);
 
 /// Says what keeps the configured controllers from forming a cluster, or from standing in for each other.
 void check_controllers(const conf::Config& config, const conf::FlurmConf& flurm_conf, const conf::Report& report);

@@ -4,21 +4,39 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include "conf/flurm_conf.hpp"
 
 namespace flurm::daemon {
+namespace {
+
+std::string flurm_conf_text(const std::string& conf_file) {
+  std::ifstream in(std::filesystem::path(conf_file).parent_path() / "flurm.conf");
+  std::ostringstream text;
+  text << in.rdbuf();
+  return std::move(text).str();
+}
+
+conf::Environment variables(std::initializer_list<const char*> names) {
+  conf::Environment environment;
+  for (const char* name : names)
+    if (const char* value = std::getenv(name)) environment[name] = value;
+  return environment;
+}
+
+}  // namespace
+
+conf::Exemptions read_exemptions(const std::string& conf_file) {
+  return conf::parse_exemptions(flurm_conf_text(conf_file),
+                                variables({"FLURM_WAIVED_SETTINGS", "FLURM_TRUSTED_USERS", "FLURM_TRUSTED_GROUPS"}));
+}
 
 std::string default_log_file(const std::string& conf_file, const std::string& name) {
-  constexpr const char* kVariable = "FLURM_LOG_DIR";
-  const std::string path = (std::filesystem::path(conf_file).parent_path() / "flurm.conf").string();
-  std::string text;
-  if (std::ifstream in(path); in) text.assign(std::istreambuf_iterator<char>(in), {});
-  conf::Environment environment;
-  if (const char* value = std::getenv(kVariable)) environment[kVariable] = value;
   std::vector<conf::Diagnostic> problems;
   const auto no_include = [](const std::string& file) -> Result<std::string> { return fail(Errc::io, "{}", file); };
-  const auto conf = conf::parse_flurm_conf(text, path, no_include, environment, problems);
+  const auto conf =
+      conf::parse_flurm_conf(flurm_conf_text(conf_file), "flurm.conf", no_include, variables({"FLURM_LOG_DIR"}), problems);
   return conf && !conf->log_dir.empty() ? conf->log_dir + "/" + name + ".log" : "";
 }
 

@@ -19,6 +19,8 @@
 #include <set>
 
 #include "io/host_address.hpp"
+#include "base/words.hpp"
+#include "exec/fd.hpp"
 
 namespace flurm::daemon {
 namespace {
@@ -120,6 +122,23 @@ Result<void> check_port(const std::string& host, std::uint16_t port) {
   if (error != 0)
     return fail(Errc::io, "cannot listen on {}:{}: {}", host.empty() ? "*" : host, port, std::strerror(error));
   return {};
+}
+
+bool is_this_host(const std::string& name) {
+  char own[256] = "";
+  gethostname(own, sizeof own - 1);
+  const auto without_domain = [](std::string_view host) { return host.substr(0, host.find('.')); };
+  if (name == "localhost" || same_word(without_domain(name), without_domain(own))) return true;
+  const addrinfo hints{.ai_socktype = SOCK_STREAM};
+  addrinfo* found = nullptr;
+  if (getaddrinfo(name.c_str(), nullptr, &hints, &found) != 0) return false;
+  bool is_local = false;
+  for (const addrinfo* each = found; each != nullptr && !is_local; each = each->ai_next) {
+    const exec::Fd probe(socket(each->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    is_local = probe && bind(probe.get(), each->ai_addr, each->ai_addrlen) == 0;
+  }
+  freeaddrinfo(found);
+  return is_local;
 }
 
 Result<std::string> host_address() {

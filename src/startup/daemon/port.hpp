@@ -13,6 +13,10 @@ namespace flurm::daemon {
 /// to do), io.
 Result<void> check_port(const std::string& host, std::uint16_t port);
 
+/// Whether `name` is "localhost", this host's name, with or without its domain, or resolves to one of its addresses.
+/// Blocks on the name service.
+bool is_this_host(const std::string& name);
+
 /// For NoInAddrAny: the numeric address of this host's name, IPv4 if it has one. Blocks. Errors: io.
 Result<std::string> host_address();
 

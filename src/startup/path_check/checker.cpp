@@ -16,8 +16,9 @@ io::Task<> Checker::run() {
   while (next_) {
     auto checking = io::on_slow_worker(loop_, std::exchange(next_, {}));
     const std::vector<Finding> findings = co_await checking;
-    log_findings(findings);
-    keys_ = keys_of(findings);
+    const bool is_new = std::exchange(findings_, findings) != findings;
+    if (is_new) log_findings(findings);
+    on_checked(is_new);
   }
   is_running_ = false;
 }

@@ -18,11 +18,15 @@ class Checker {
 
   explicit Checker(io::Loop& loop) : loop_(loop) {}
 
-  /// Logs the findings. While one check runs, only the latest of the others waits.
+  /// Logs the findings, if they are new. While one check runs, only the latest of the others waits.
   void start(Check check);
   bool is_running() const { return is_running_; }
-  /// keys_of() the last check that has finished.
-  const std::vector<std::string>& keys() const { return keys_; }
+  /// Of the last check that has finished.
+  const std::vector<Finding>& findings() const { return findings_; }
+  std::vector<std::string> keys() const { return keys_of(findings_); }
+
+  /// Called after each check, with whether its findings differ from the previous ones.
+  std::function<void(bool)> on_checked = [](bool) {};
 
  private:
   io::Task<> run();
@@ -30,7 +34,7 @@ class Checker {
   io::Loop& loop_;
   Check next_;
   bool is_running_ = false;
-  std::vector<std::string> keys_;
+  std::vector<Finding> findings_;
 };
 
 }  // namespace flurm::path_check

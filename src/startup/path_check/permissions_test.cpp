@@ -28,7 +28,7 @@ class PathCheck : public testing::Test {
     return path;
   }
   std::string problem(const std::string& pattern, ConfiguredPath::Rule rule = not_writable) const {
-    const std::vector<Finding> findings = check_paths({{"Key", pattern, rule}}, slurm_user_);
+    const std::vector<Finding> findings = check_paths({{"Key", pattern, rule}}, trusted_accounts(slurm_user_));
     return findings.empty() ? "" : findings.front().text;
   }
 

@@ -18,7 +18,8 @@ struct NodePaths {
   conf::JobContainerConf job_container;
 };
 
-/// Reads plugstack.conf, so it blocks. conf_file: the path of slurm.conf.
+/// All of these read files, so they block. conf_file: the path of slurm.conf. The second includes the first.
+std::vector<ConfiguredPath> paths_of_plugins(const conf::Config& config, const std::string& conf_file);
 std::vector<ConfiguredPath> paths_of_node(const conf::Config& config, const std::string& conf_file,
                                           const NodePaths& node);
 std::vector<ConfiguredPath> paths_of_controller(const conf::Config& config, const std::string& conf_file,

@@ -29,32 +29,35 @@ class ConfigCheck(unittest.TestCase):
     def test_values_without_effect(self):
         for line in ("AuthAltTypes=auth/jtw", "JobContainerType=tmpfs", "MetricsType=metrics/opn", "RequeueExit=1-x",
                      "NamespaceType=namespace/tmpf\nPrologFlags=Contain", "JobAcctGatherFrequency=tsk=30",
-                     "PriorityWeightTRES=Mem=2\nPriorityType=priority/basic", "AccountingStorageTRES=gres/gpuu",
+                     "AccountingStorageEnforce=limits", "AccountingStorageTRES=gres/gpuu", "SuspendExcNodes=b",
+                     "JobSubmitPlugins=job_sbmit/lua", "JobAcctGatherParams=OverMemoryKill", "DownNodes=b",
+                     "SchedulerParameters=kill_invalid_depend", "TLSType=tls/s2n", "JobCompType=jobcomp/mysql",
                      "AccountingStorageTRES=foo", "SlurmctldParameters=node_reg_mem_percent=abc",
                      "SwitchParameters=imex_channel_count=x",
                      "AccountingStorageType=accounting_storage/ctld_relay"):
             with self.subTest(line):
                 self.write("slurm.conf", USUAL + line)
-                self.expect(0, "slurm.conf:5: warning: " + line.split("=")[0])
+                self.expect(1, "slurm.conf:5: error: " + line.split("=")[0])
         self.write("slurm.conf", USUAL + "PartitionName=a Alternate=b")
-        self.expect(0, "Alternate: 'b' has no effect")
+        self.expect(1, "Alternate: 'b' is not allowed")
         self.write("slurm.conf", USUAL + "GresTypes=gpu\nAccountingStorageTRES=gres/gpu:a,gres/gpumem,license/x\n"
                                          "JobAcctGatherFrequency=30,energy=0\nAuthInfo=/run/munge/other")
         self.expect(0, CLEAN)
         self.write("gres.conf", "Name=gpuu Count=2")
-        self.expect(0, "gpuu is ignored")
+        self.expect(1, "gpuu is not in GresTypes")
 
     def test_slurmdbd_conf(self):
         self.write("slurm.conf", USUAL)
-        for line, status in (("PurgeJobAfter=1year", 1), ("ArchiveJobs=ye", 1), ("PrivateData=jbos", 0),
-                             ("AuthInfo=sockt=/x", 0), ("AuthAltTypes=auth/jtw", 0)):
+        for line, status in (("PurgeJobAfter=1year", 1), ("ArchiveJobs=ye", 1), ("PrivateData=jbos", 1),
+                             ("AuthInfo=sockt=/x", 1), ("AuthAltTypes=auth/jtw", 1), ("StorageHost=db", 1),
+                             ("StorageLoc=slurm_acct_db", 1), ("AuthAltParameters=disable_token_creation", 0)):
             with self.subTest(line):
                 self.write("slurmdbd.conf", line)
                 self.expect(status, "slurmdbd.conf:.* " + line.split("=")[0], "slurmdbd.conf")
 
     def test_job_submit(self):
         self.write("slurm.conf", USUAL + "JobSubmitPlugins=lua")
-        self.expect(0, "job_submit.lua: warning: cannot be read")
+        self.expect(1, "job_submit.lua: error: cannot be read")
         for version, script, encoding, error in (
                 ("5.4", f"io.open('{self.etc}/ran', 'w')\r\nx = 4 // 2\r", "utf-8-sig", ""),
                 ("5.4", "x = 1\nif x != 1 then end", "utf-8", "job_submit.lua:2: 'then' expected"),
@@ -69,6 +72,15 @@ class ConfigCheck(unittest.TestCase):
                 self.expect(1 if error else 0, error or CLEAN, "job_submit.lua")
         self.assertFalse((self.etc / "ran").exists())
 
+    def test_os_execute_needs_a_known_version(self):
+        self.write("slurm.conf", USUAL + "JobSubmitPlugins=lua\nPluginDir=/nowhere")
+        self.write("job_submit.lua", "x = 1 -- os.execute()")
+        self.expect(0, CLEAN)
+        self.write("job_submit.lua", "x = os.execute('true') == 0")
+        self.expect(1, "calls os.execute.*set JobSubmitLuaVersion")
+        self.write("flurm.conf", "JobSubmitLuaVersion=5.4")
+        self.expect(0, CLEAN)
+
     def test_burst_buffer(self):
         self.write("slurm.conf", USUAL + "BurstBufferType=burst_buffer/lua")
         self.write("flurm.conf", "JobSubmitLuaVersion=5.1")
@@ -80,7 +92,7 @@ class ConfigCheck(unittest.TestCase):
                                          "AcctGatherEnergyType=acct_gather_energy/ipmi")
         for line, status, pattern in (("", 0, CLEAN), ("malformed", 1, "1 error, 0 warnings"),
                                       ("EnergyIPMIFrequency=often", 1, "conf:2: error: EnergyIPMIFrequency"),
-                                      ("ProfileHDF5Default=Task,Filesystem", 0, "Filesystem is ignored; .* Lustre")):
+                                      ("ProfileHDF5Default=Task,Filesystem", 1, "'Filesystem' is not .* Lustre")):
             with self.subTest(line):
                 self.write("acct_gather.conf", "ProfileHDF5Dir=/profiles\n" + line)
                 self.expect(status, pattern, "acct_gather.conf")
@@ -91,9 +103,37 @@ class ConfigCheck(unittest.TestCase):
     def test_invisible_characters(self):
         self.write("slurm.conf", USUAL)
         self.write("plugstack.conf", "optional a.so x=1\xa0y=2")
-        self.expect(0, "plugstack.conf:1: a no-break space", "plugstack.conf")
+        self.expect(1, "plugstack.conf:1: a no-break space", "plugstack.conf")
         self.write("namespace.yaml", "defaults:\n  shared:\xa0true\n  base_path: /a")
         self.expect(1, "the file contains a no-break space", "namespace.yaml")
+
+    def test_files_as_people_save_them(self):
+        resource = "- resource: power\n  mode: MODE_1\n  layers:\n    - nodes: a\n      count: 5"
+        for name, text, error in (
+                ("resources.yaml", resource + "\n---", ""),
+                ("resources.yaml", resource.replace("\n  mode", "\n\tmode"), "line 2"),
+                ("resources.yaml", resource.replace("count: ", "count:\xa0"), "resources.yaml"),
+                ("resources.yaml", resource.rpartition("\n")[0], "'count' is missing"),
+                ("resources.yaml", f"{resource}\n---\n{resource}", "line 7: a second document"),
+                ("flurm.conf", "# ours\rHttpRead=token", "a carriage return alone"),
+                ("cgroup.conf", "Include cgroup.conf\n" * 8, "check for an include loop\n1 error")):
+            with self.subTest(text):
+                self.write("slurm.conf", USUAL)
+                self.write(name, text)
+                self.expect(1 if error else 0, error or CLEAN, name)
+            (self.etc / name).unlink()
+
+    def test_programs(self):
+        here = "SlurmctldHost=localhost\nClusterName=c\nSelectType=select/cons_tres\nProlog=prolog\nNodeName=a"
+        self.write("slurm.conf", here)
+        self.expect(0, "prolog does not exist on this host")
+        self.write("slurm.conf", here + " NodeAddr=127.0.0.1")
+        self.expect(1, "prolog does not exist")
+        for text, mode, error in (("#!/bin/sh", 0o644, "not an executable file"), ("#!/bin/sh\r", 0o755, "CRLF"),
+                                  ("#!/bin/nosh -e", 0o755, "needs /bin/nosh"), ("#! /bin/sh -e", 0o755, "")):
+            self.write("prolog", text)
+            (self.etc / "prolog").chmod(mode)
+            self.expect(1 if error else 0, error or CLEAN)
 
     def issue_certificate(self, *options):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-subj", "/CN=c", "-keyout", "key.pem",

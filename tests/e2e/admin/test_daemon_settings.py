@@ -182,9 +182,8 @@ class Accounting(unittest.TestCase):
             c.wait_log("slurmctld", " accounting.call ")
             c.stop("slurmdbd")
             with open(c.dir + "/etc/slurmdbd.conf", "a") as file:
-                file.write("Parameters=PreserveCaseUser,PreserveCaseResource\nAllResourcesAbsolute=yes\nNew=1\n")
+                file.write("Parameters=PreserveCaseUser,PreserveCaseResource\nAllResourcesAbsolute=yes\n")
             c.start("slurmdbd")
-            self.assertIn("New: is ignored", c.log("slurmdbd"))
             c.run("sacctmgr", "-i", "add", "user", "Ann", "account=root")
             c.run("sacctmgr", "-i", "add", "resource", "Solver", "count=5", "type=license")
             self.assertIn("Ann", c.run("sacctmgr", "list", "user"))

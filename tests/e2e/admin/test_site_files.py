@@ -65,25 +65,23 @@ class Check(unittest.TestCase):
         self.assertRegex(said, r"ignored \(.*\):\n  SchedulerParameters:bf_typo\n")
 
     def test_what_does_not_work_as_written_is_said(self):
-        self.check(USUAL + "JobSubmitPlugins=job_submit/lua,throttle\n", True, "throttle is not implemented")
-        self.check(USUAL + "SuspendTime=60\nSuspendExcNodes=n1:x\nSuspendExcParts=no\nSuspendExcStates=IDLE\n", True,
-                   "power saving is off", "no idle node is powered down", "unknown partition no", "IDLE is ignored")
+        self.check(USUAL + "JobSubmitPlugins=job_submit/all_partitions,logging\n", False, "logging is not implemented")
+        self.check(USUAL + "SuspendTime=60\nSuspendExcNodes=n1:x\nSuspendExcParts=no\nSuspendExcStates=IDLE\n", False,
+                   "power saving is off", "'n1:x' is not allowed", "unknown partition", "'IDLE' is not allowed")
 
     def test_taken(self):
         self.check(USUAL + "FastSchedule=1\n", True, "site.conf:6: warning: FastSchedule: ignored")
         self.check(USUAL + "TaskPlugin=affinity,cgroup\n", True)
         self.check(USUAL + "RebootProgram=again\nPowerAction=again Location=slurmd Program=/sbin/again\n", True)
         self.check(USUAL + "PartitionName=q TRESBillingWeights=CPU=.5,Mem=0.25GB,gres/gpu:a100=2\n", True)
-        self.check(USUAL + "PartitionName=q QOS=nosuch\n", True, "QOS: has no effect without", "no QOS nosuch")
-        self.check(USUAL + "PrEpPlugins=prep/ours\nEpilog=/bin/true\n", True, "ours is not implemented",
-                   "Epilog: is not run, because PrEpPlugins lacks prep/script")
         self.check(USUAL + "TopologyPlugin=topology/3d_torus\n", True, "does not reorder the nodes")
         self.check(USUAL + "JobCompParams=enable_job_start\n", True, "has no effect without JobCompType=jobcomp/kafka")
 
     def test_refused(self):
         for line, said in (("FastSchedule=2", "config_overrides"), ("TaskPlugin=nosuch", "task/affinity"),
                            ("PowerAction=a Where=b", "needs Location="), ("Licenses=a:x", "name:count"),
-                           ("PrivateData=jbos", "jobs"),
+                           ("PrivateData=jbos", "jobs"), ("PartitionName=q QOS=nosuch", "no QOS nosuch"),
+                           ("PrEpPlugins=prep/ours\nEpilog=/bin/true", "Epilog: is not run, because PrEpPlugins"),
                            ("PartitionName=q TRESBillingWeights=cpu=abc", "is not a valid weight"),
                            ("PartitionName=q TRESBillingWeights=cpu", "is not a valid weight"),
                            ("PartitionName=q TRESBillingWeights=mem=1X", "is not a valid weight"),
@@ -104,8 +102,8 @@ class Check(unittest.TestCase):
     def test_what_no_editor_shows(self):
         self.check(USUAL.encode("utf-8-sig"), False, "byte-order mark")
         self.check(USUAL.encode("utf-16"), False, "is encoded as UTF-16")
-        self.check(USUAL + "NodeName=b\u00a0CPUs=2\n", False, "6: warning: a no-break space (U+00A0) in column 11")
-        self.check(USUAL + "NodeName=b Feature=x\u00a0Weight=2\n", True, "no-break space")
+        self.check(USUAL + "NodeName=b\u00a0CPUs=2\n", False, "6: error: a no-break space (U+00A0) in column 11")
+        self.check(USUAL + "NodeName=b Feature=x\u00a0Weight=2\n", False, "no-break space")
         self.check(USUAL.replace("\n", "\r\n"), True)
         self.check(USUAL, True, beside={"topology.yaml": "\ufeff- topology: t\n  flat: true\n"})
 
@@ -196,6 +194,7 @@ class Running(unittest.TestCase):
         etc = cluster.dir + "/etc/"
         write(etc + "cgroup.conf", "include more.conf\nConstrainCores=yes\n")
         write(etc + "more.conf", "ConstrainRAMSpace=yes")
+        write(etc + "flurm.extra", "WaivedSettings=ConstrainCores,ConstrainRAMSpace\n")
         write(etc + "topology.conf", f"Include {etc}racks/all\n")
         write(etc + "racks/all", "SwitchName=rack Nodes=n[1-2]\n")
         with cluster as c:
@@ -266,6 +265,7 @@ class Running(unittest.TestCase):
             for key, name in (("Prolog", "node"), ("PrologSlurmctld", "controller")):
                 write(f"{c.work}/{name}", f"#!/bin/sh\ntouch {c.work}/ran.{name}\n", 0o755)
                 write(c.extra, Path(c.extra).read_text() + f"{key}={c.work}/{name}\n")
+            write(c.dir + "/etc/flurm.extra", "WaivedSettings=Prolog,PrologSlurmctld\n")
             with self.subTest(plugins), c:
                 c.wait_state(c.submit(), "COMPLETED")
                 self.assertCountEqual([each.suffix[1:] for each in Path(c.work).glob("ran.*")], ran.split())

@@ -25,7 +25,9 @@ class RequestFields(unittest.TestCase):
             "PartitionName=debug Nodes=n[1-3] Default=yes", "MailProg={etc}/note",
             "ScronParameters=enable,explicit_scancel",
             "PriorityType=priority/multifactor", "PriorityFlags=NO_FAIR_TREE", "PreemptType=preempt/partition_prio",
-            "PreemptMode=suspend,gang", release="26.05", nodes=4, gpus=2, files={"topology.yaml": TOPOLOGIES},
+            "PreemptMode=suspend,gang", release="26.05", nodes=4, gpus=2,
+            files={"topology.yaml": TOPOLOGIES,
+                   "oci.conf": 'RunTimeRun="%@"\nRunTimeQuery=false\nRunTimeKill=true\nRunTimeDelete=true\n'},
             scripts={"note": 'echo "$@" >>notes'}))
         wait_for(lambda: cls.c.run("sacctmgr", "-n", "list", "cluster"), 60, "the cluster's record")
         for words in "add qos high", "add account physics", f"add user {USER} account=physics qos=normal,high":
@@ -147,11 +149,12 @@ class RequestFields(unittest.TestCase):
         job = self.c.submit("-a4", "-N2", "--gres=gpu:2", "--mem=500", script=self.c.gate("end")) + "_4"
         nodes = self.scontrol("show hostnames " + self.c.wait_state(job, "RUNNING")["NodeList"]).split()
         self.scontrol(f"update node={nodes[1]} availablefeatures=blue activefeatures=blue")
+        self.c.run("tee", "config.json", stdin='{"root": {"path": "files"}, "process": {"args": ["sh"]}}')
         srun = (f"srun --jobid={job} -N1 -Cblue --gpus-per-socket=1 --sockets-per-node=1 --mem-per-gpu=30 "
-                f"--gpu-bind=closest --network=x --container=/b scontrol show step {job}.0")
+                f"--gpu-bind=closest --network=x --container={self.c.work} scontrol show step {job}.0")
         pid, shown = self.c.run("sh", "-c", "echo $$; exec " + srun).split("\n", 1)
         for pattern in (f"NodeList={nodes[1]}", rf"SrunHost:Pid=\S+:{pid}", "mem=60M", "TresBind=gres/gpu:closest",
-                        "TresPerSocket=gres/gpu:1", "Network=x", "Container=/b"):
+                        "TresPerSocket=gres/gpu:1", "Network=x", "Container=" + self.c.work):
             self.assertRegex(shown, pattern)
         wait_for(lambda: srun in self.c.run("sacct", "-nPosubmitline", "-j" + job), 30, "the step's command line")
 

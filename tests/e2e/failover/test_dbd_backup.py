@@ -159,11 +159,6 @@ class Storage(unittest.TestCase):
     def test_fencing(self):
         store_test("Leases", PostgreSql if STORE == "pgsql" else MariaDb)
 
-    def test_sqlite_ignores_the_backup(self):
-        with DbdHosts(dbd="DbdBackupHost=primary\n") as c:
-            self.assertIn("it needs MariaDB or PostgreSQL", c.log("primary"))
-            c.wait_recorded(c.submit())
-
 
 if __name__ == "__main__":
     main()

@@ -39,7 +39,7 @@ class Defaults(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         os.environ["SITE"] = "set"
-        cls.c = cls.enterClassContext(Site())
+        cls.c = cls.enterClassContext(Site("JobSubmitLuaVersion=compatible"))
 
     def test_gres_follow_the_sites_release(self):
         self.assertEqual(self.c.says(SHOW + " -- gres:gpu", "--gres=gpu:2"), ["gres/gpu:2"])
@@ -131,9 +131,6 @@ class Defaults(unittest.TestCase):
         self.assertEqual(self.c.messages("--gpus=1", "-t5"), [])
         self.assertEqual(self.c.job(self.c.submit("-H"))["TimeLimit"], "01:00:00")
 
-    def test_config_check_names_slurms_lua(self):
-        self.assertIn("JobSubmitLuaVersion", self.c.run("flurm", "config", "check", self.c.conf))
-
 
 class Updates(unittest.TestCase):
     def test_a_message_reaches_scontrol_and_keeps_the_http_status(self):
@@ -151,13 +148,22 @@ class Updates(unittest.TestCase):
 
 class Versions(unittest.TestCase):
     def test_lua_5_1(self):
-        with Site("JobSubmitLuaVersion=5.1") as c:
+        with Site() as c:  # Debian's Slurm links it
             job = c.submit("-H")
             said = c.says(r'''say(os.execute("true") .. "\." .. job.time_limit / 60)
                 say(job.gres:match("gres:(.*)"))
                 for id in pairs(slurm.jobs) do say(id) end''', "-t120", "--gres=gpu:1")
             self.assertEqual(said, ["0.2", "gpu:1", str(job)])
             self.assertNotIn("JobSubmitLuaVersion", c.run("flurm", "config", "check", c.conf))
+
+    def test_os_execute_needs_a_known_version(self):
+        with Site() as c:
+            with open(c.conf, "a") as file:
+                file.write("PluginDir=/nowhere\n")
+            c.stop("slurmctld")
+            c.spawn("flurmctld").wait()
+            c.write("slurm.conf", pathlib.Path(c.conf).read_text().replace("PluginDir=/nowhere\n", ""))
+            self.assertIn("set JobSubmitLuaVersion", c.says('if os.execute("true") == 0 then return 1 end')[0])
 
     def test_the_form_can_be_configured(self):
         with Site("JobSubmitGresForm=colon\nJobSubmitLuaVersion=5.4") as c:

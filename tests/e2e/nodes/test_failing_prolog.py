@@ -22,10 +22,15 @@ class FailingProlog(unittest.TestCase):
         wait_for(lambda: "Prolog error" in c.run("sinfo", "-hR"), 30, "the node's reason")
 
     def test_ways_to_fail(self):
-        for what, made in (("no file", [""]), ("no permission", ["true", "", 0o644]), ("a signal", ["kill -9 $$"]),
+        for what, made in (("no file", ["true"]), ("no permission", ["true"]), ("a signal", ["kill -9 $$"]),
                            ("too long", ["sleep 100", "PrologEpilogTimeout=1\n"]),
                            ("at the allocation", ["false", "PrologFlags=Alloc\n"])):
             with self.subTest(what), with_prolog(*made) as c:
+                # Only now, because flurmnd drains its node at once if it starts with such a program.
+                if what == "no file":
+                    Path(c.folder, "prolog").unlink()
+                elif what == "no permission":
+                    Path(c.folder, "prolog").chmod(0o644)
                 job = c.submit()
                 self.drained(c)
                 c.wait_state(job, "PENDING")

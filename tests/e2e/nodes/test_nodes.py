@@ -261,7 +261,7 @@ class Reboot(ClusterTest):
     @classmethod
     def setUpClass(cls):
         folder = tempfile.mkdtemp(dir="/tmp")
-        os.chmod(folder, 0o777)
+        os.chmod(folder, 0o1777)
         cls.folder = folder
         with open(folder + "/reboot", "w") as file:
             file.write(f"#!/bin/sh\necho $SLURM_CONF $@ >> {folder}/asked\n")

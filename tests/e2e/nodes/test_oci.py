@@ -175,8 +175,9 @@ class Elsewhere(AtOnce):
 class WithoutRuntime(ClusterTest):
     nodes = 1
 
-    def test_is_passed_over(self):
-        self.assertEqual(self.c.run("srun", "--container=/nowhere", "echo", "outside", user=USER), "outside\n")
+    def test_nothing_runs_on_the_host(self):
+        done = self.c.try_run("srun", "--container=/nowhere", "echo", "outside", user=USER)
+        self.assertEqual((done.returncode != 0, done.stdout), (True, ""))
 
 
 if __name__ == "__main__":

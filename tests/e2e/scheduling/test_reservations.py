@@ -380,7 +380,7 @@ class Scripts(ReservationTest):
     @classmethod
     def setUpClass(cls):
         cls.folder = tempfile.mkdtemp(prefix="flurm-resv-", dir="/tmp")
-        os.chmod(cls.folder, 0o777)
+        os.chmod(cls.folder, 0o1777)
         for name in ("begin", "end"):
             with open(f"{cls.folder}/{name}", "w") as file:
                 file.write(f"#!/bin/sh\necho {name} $1 >> {cls.folder}/told\n")

@@ -143,7 +143,7 @@ class HistorySite(SideBySide):
         self.write_slurm_conf()
         for directory in (self.fifos, self.ledger.parent):
             directory.mkdir()
-            directory.chmod(0o777)
+            directory.chmod(0o1777)
         self.ledger.touch()
         self.ledger.chmod(0o666)
         pathlib.Path(self.work, "job").write_text(JOB)

@@ -314,8 +314,7 @@ io::Task<Answer> update_partition(Controller& c, Call call) {
   command.partition = changed(std::move(base), *request);
   if (request->qos_char && !request->qos_char->empty()) {
     if (!snapshot->books->find_qos(*request->qos_char)) command.partition.qos = conf::lower(*request->qos_char);
-    const bool must_exist = snapshot->settings.enforce & model::enforce_flag::qos || call.version >= wire::v23_11;
-    if (must_exist && !acct::partition_qos(*snapshot->books, &command.partition))
+    if (!acct::partition_qos(*snapshot->books, &command.partition))
       co_return rc_answer(call, Errc::invalid_qos);
   }
   const auto is_qos = [&](std::string_view each) {

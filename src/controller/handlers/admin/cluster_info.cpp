@@ -160,6 +160,9 @@ wire::ConfigResponse Controller::config_files(bool for_node) const {
         "namespace.yaml", "oci.conf", "plugstack.conf", "topology.conf", "topology.yaml", "cli_filter.lua", "scrun.lua"})
     if (for_node && !files.contains(name))
       out.config_files->push_back({.exists = false, .execute = false, .file_name = name, .file_content = {}});
+  if (const std::string text = conf::exemptions_text(exemptions); for_node)  // the rest of it may be secret
+    out.config_files->push_back(
+        {.exists = !text.empty(), .execute = false, .file_name = "flurm.conf", .file_content = text});
   out.slurmd_spooldir = config->slurmd_spooldir;
   return out;
 }

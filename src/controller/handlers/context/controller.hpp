@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "conf/lua_options.hpp"
+#include "conf/exemptions.hpp"
 #include "conf/web_options.hpp"
 #include "handlers/context/call.hpp"
 #include "handlers/context/info_cache.hpp"
@@ -18,6 +18,7 @@
 #include "handlers/context/sluids.hpp"
 #include "handlers/context/step_rounds.hpp"
 #include "io/gate.hpp"
+#include "handlers/context/submit_throttle.hpp"
 #include "jobsubmit/judges.hpp"
 #include "leader/leader.hpp"
 #include "rpc/stats.hpp"
@@ -65,7 +66,8 @@ struct Controller : ControllerContext {
   io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};  ///< each is a plan from nothing
   io::Gate accounting_news{loop, 1};                         ///< they are taken in the order of their coming
   io::Gate reservation_changes{loop, 1}, power_exception_changes{loop, 1};  ///< in_turn.hpp
-  conf::LuaOptions lua;
+  conf::Exemptions exemptions;
+  SubmitThrottle throttle;
   conf::WebOptions web;
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
   std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run

@@ -4,17 +4,14 @@
 #include <unistd.h>
 
 #include <charconv>
-#include <filesystem>
 
 #include "base/log.hpp"
 #include "base/words.hpp"
 #include "conf/lines.hpp"
-#include "exec/environment.hpp"
-#include "exec/program.hpp"
-#include "handlers/submit/script_records.hpp"
 #include "io/clock.hpp"
 #include "io/worker.hpp"
-#include "leader/buffer_script.hpp"
+#include "leader/lua_workers.hpp"
+#include "leader/script_records.hpp"
 #include "state/accounting.hpp"
 #include "translate/info.hpp"
 #include "translate/reservation.hpp"
@@ -100,32 +97,13 @@ Told tell(const state::ClusterState& state, const std::string& user_name, TimeS 
 }
 
 void repeat(const std::vector<jobsubmit::LogLine>& lines, std::uint32_t uid) {
-  for (const jobsubmit::LogLine& each : lines) {
-    const Level level = each.level == jobsubmit::LogLine::kError ? Level::error
-                        : each.level == 0                        ? Level::info
-                                                                 : Level::debug;
-    log(level, "job_submit.said", {{"uid", uid}, {"text", each.text}});
-  }
-}
-
-jobsubmit::Judges::Options worker_options(const Controller& c) {
-  exec::Environment environment(exec::environment_and({}));
-  const std::string_view path = environment.get("PATH").value_or("");
-  environment.set("PATH",
-                  fmt::format("{}{}/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", path, path.empty() ? "" : ":"));
-  environment.set("SLURM_CONF", c.config_file);
-  environment.set(jobsubmit::kLuaVersionVariable, c.lua.version.empty() ? "compatible" : c.lua.version);
-  environment.set(jobsubmit::kGresFormVariable, c.lua.gres_form);
-  return {.program = flurmlua_program() + (c.lua.version == "5.1" ? "51" : ""),
-          .script = std::filesystem::path(c.config_file).parent_path() / "job_submit.lua",
-          .cluster_name = c.config->cluster_name,
-          .environment = environment.entries(),
-          .answer_ms = std::uint64_t{c.config->msg_timeout} * 1000 * 4 / 5};
+  for (const jobsubmit::LogLine& each : lines)
+    log(lua_log_level(each), "job_submit.said", {{"uid", uid}, {"text", each.text}});
 }
 
 io::Task<Result<std::string>> ask_script(Controller& c, std::uint32_t uid, const Owner& owner, wire::JobDesc& desc,
                                          const model::Job* changed, std::uint32_t het_offset) {
-  if (!c.judges) c.judges = std::make_unique<jobsubmit::Judges>(c.loop, worker_options(c));
+  if (!c.judges) c.judges = std::make_unique<jobsubmit::Judges>(c.loop, lua_worker_options(c, "job_submit.lua"));
   const auto state = c.replica.snapshot();
   const bool borrows_script = het_offset != kNoVal32 && het_offset != 0;
   jobsubmit::Question question;
@@ -180,7 +158,7 @@ void name_all_partitions(const state::ClusterState& state, wire::JobDesc& desc) 
 }  // namespace
 
 io::Task<Result<std::string>> consult_site(Controller& c, std::uint32_t uid, const Owner& owner, wire::JobDesc& desc,
-                                           const model::Job* changed, std::uint32_t het_offset) {
+                                           const model::Job* changed, std::uint32_t het_offset, bool is_trial) {
   std::string words;
   const auto config = c.config;
   for (std::string_view name : split_names(config->job_submit_plugins)) {
@@ -189,6 +167,11 @@ io::Task<Result<std::string>> consult_site(Controller& c, std::uint32_t uid, con
       if (auto has = require_time_limit(desc, changed != nullptr); !has) co_return fail(has.error());
     } else if (name == "all_partitions" && !changed) {
       name_all_partitions(*c.replica.snapshot(), desc);
+    } else if (name == "throttle" && !changed) {
+      const std::uint32_t limit = config->sched_params.jobs_per_user_per_hour;
+      const std::uint64_t now_ms = io::monotonic_ms();
+      if (!(is_trial ? c.throttle.would_admit(desc.user_id, limit, now_ms) : c.throttle.admit(desc.user_id, limit, now_ms)))
+        co_return fail(Errc::accounting_policy, "Reached jobs per hour limit");  // scripts may look for Slurm's words
     } else if (name == "lua") {
       auto asking = ask_script(c, uid, owner, desc, changed, het_offset);
       auto said = co_await asking;

@@ -112,7 +112,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   std::string words;
   const std::uint32_t priority = desc.priority;
   if (!c.config->job_submit_plugins.empty()) {
-    auto consulting = consult_site(c, from.uid, owner, desc, nullptr, het_offset);
+    auto consulting = consult_site(c, from.uid, owner, desc, nullptr, het_offset, kind == Submission::will_run);
     auto said = co_await consulting;
     if (!said) co_return Checked{fail(Error{said.error().code, ""}), said.error().text};
     words = std::move(*said);

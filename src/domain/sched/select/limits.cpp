@@ -108,6 +108,7 @@ model::JobReason partition_reason(const model::Job& job, const PartitionInfo& in
   if (info.config->state_up == model::partition_state::inactive) return JobReason::part_inactive;
   if (!within_memory_limit(request, info, cluster, settings)) return JobReason::memory_limit;
   if (!books) return JobReason::none;
+  if (!info.config->qos.empty() && acct::partition_qos(*books, &*info.config) == 0) return JobReason::part_config;
   if (const Errc code = acct::admits(*books, *info.config,
                                      acct::assoc_for_partition(*books, *info.config, job.assoc, *job.request), job.qos);
       code != Errc::success)

@@ -2,6 +2,7 @@
 #include "noded/context/node_config.hpp"
 
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +13,7 @@
 #include "base/slurm_releases.hpp"
 #include "conf/confinement.hpp"
 #include "conf/detected_gpus.hpp"
+#include "conf/node_files.hpp"
 #include "conf/node_scripts.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/required_features.hpp"
@@ -26,6 +28,7 @@
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/device_helper.hpp"
 #include "noded/resources/gpu_detection.hpp"
+#include "path_check/settings.hpp"
 #include "wire/plugin_data.hpp"
 
 namespace flurm::noded {
@@ -37,9 +40,15 @@ std::string beside(const std::string& conf_file, const char* name) {
   return conf_file.substr(0, conf_file.rfind('/') + 1) + name;
 }
 
+/// A missing file is an empty one. One that is there and cannot be read would lose its rules.
+Result<std::string> read_optional_file(const std::string& path) {
+  if (struct stat about{}; lstat(path.c_str(), &about) != 0 && errno == ENOENT) return "";
+  return read_conf_file(path);
+}
+
 Result<conf::GresConf> read_gres_file(const std::string& file, std::vector<conf::Diagnostic>& problems) {
-  const auto text = read_conf_file(file);
-  return conf::parse_gres_conf(text.value_or(""), file, read_conf_file, problems);
+  FLURM_TRY(const std::string text, read_optional_file(file));
+  return conf::parse_gres_conf(text, file, read_conf_file, problems);
 }
 
 Result<std::uint32_t> user_id(const std::string& name) {
@@ -63,15 +72,16 @@ std::string host_name() {
 Result<void> read_cgroup_conf(const std::string& conf_file, StepSettings& settings,
                               std::vector<conf::Diagnostic>& problems) {
   const std::string file = beside(conf_file, "cgroup.conf");
-  const auto text = read_conf_file(file);
-  FLURM_TRY(settings.cgroup, conf::parse_cgroup_conf(text.value_or(""), file, read_conf_file, problems));
+  FLURM_TRY(const std::string text, read_optional_file(file));
+  FLURM_TRY(settings.cgroup, conf::parse_cgroup_conf(text, file, read_conf_file, problems));
   return {};
 }
 
 Result<void> read_mpi_conf(const std::string& conf_file, StepSettings& settings,
                            std::vector<conf::Diagnostic>& problems) {
   const std::string file = beside(conf_file, "mpi.conf");
-  FLURM_TRY(settings.mpi, conf::parse_mpi_conf(read_conf_file(file).value_or(""), file, read_conf_file, problems));
+  FLURM_TRY(const std::string text, read_optional_file(file));
+  FLURM_TRY(settings.mpi, conf::parse_mpi_conf(text, file, read_conf_file, problems));
   return {};
 }
 
@@ -277,6 +287,22 @@ daemon::AuthenticationSettings authentication(const conf::Config& config, const 
           .node_user = geteuid()};
 }
 
+Result<void> check_rules(const std::string& conf_file, LoadedNode& loaded, std::vector<conf::Diagnostic>& problems) {
+  NodeSetup& setup = loaded.setup;
+  std::vector<std::string> malformed;
+  std::ignore = exec::read_plugstack(setup.settings.plugstack, malformed);
+  for (std::string& each : malformed) conf::Report{problems, setup.settings.plugstack, 0}.critical("", std::move(each));
+  const conf::Exemptions exemptions = daemon::read_exemptions(conf_file);
+  conf::apply_waivers(exemptions, problems);
+  if (const auto found = std::ranges::find_if(problems, &conf::Diagnostic::critical); found != problems.end())
+    loaded.enforceable = fail(Errc::einval, "{}", conf::to_string(*found));
+  setup.trusted = path_check::trusted_accounts(
+      auth::find_user(setup.config.slurm_user_name).value_or(auth::User{.name = {}, .uid = setup.slurm_user_id}),
+      exemptions);
+  // The daemon loads these itself, before it could drain the node.
+  return path_check::require_safe_paths(path_check::paths_of_plugins(setup.config, conf_file), setup.trusted);
+}
+
 }  // namespace
 
 Result<Hardware> detect_own_hardware(const conf::NodeOptions& parameters) {
@@ -323,6 +349,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
                                                    read_conf_file, problems));
     setup.config.hash_val = hash;
   }
+  conf::leave_to_controller(problems);
   conf::resolve_node_scripts(setup.config, beside(options.conf_file, ""));
   const auto index = find_node(setup.config, options.node_name, host_name());
   if (!index) {
@@ -364,7 +391,9 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   setup.settings.plugstack =
       !setup.config.plugstack.empty() ? setup.config.plugstack : beside(options.conf_file, "plugstack.conf");
   setup.settings.plugin_dir = setup.config.plugindir.empty() ? exec::default_plugin_dir() : setup.config.plugindir;
-  conf::check_companions(options.conf_file, read_conf_file, problems);
+  for (const std::string_view name : conf::kNodeFiles)
+    conf::check_file_support(name, beside(options.conf_file, "").append(name), read_conf_file, problems);
+  conf::check_file_support("helpers.conf", beside(options.conf_file, "helpers.conf"), read_conf_file, problems);
   FLURM_TRY_VOID(read_cgroup_conf(options.conf_file, setup.settings, problems));
   conf::check_confinement(setup.config, setup.settings.cgroup, {problems, options.conf_file, 0});
   // RealMemory=1 is the default, and would limit every job to MinRAMSpace.
@@ -379,6 +408,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   FLURM_TRY_VOID(read_job_container_conf(options.conf_file, setup.config, loaded.node, setup.settings, problems));
   FLURM_TRY_VOID(read_gres_conf(options.conf_file, setup, loaded.node, std::move(gres), problems));
   FLURM_TRY_VOID(read_ipmi_conf(options.conf_file, setup, problems));
+  FLURM_TRY_VOID(check_rules(options.conf_file, loaded, problems));
   return loaded;
 }
 

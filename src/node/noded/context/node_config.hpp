@@ -27,10 +27,12 @@ struct LoadedNode {
   NodeSetup setup;
   conf::NodeDef node;           ///< our line of slurm.conf
   daemon::AuthenticationSettings authentication;
+  /// The first critical error. The setup is then good enough for the jobs that are running, but for no new one.
+  Result<void> enforceable;
 };
 
 /// Reads the files and looks at the machine. Problems of the configuration go to `problems`.
-/// Errors: einval (the configuration cannot be used), invalid_node_name (we are none of its nodes), io,
+/// Errors: einval (the configuration cannot be used), invalid_node_name (we are none of its nodes), io, eperm,
 /// communications_connection (the name service does not answer).
 Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagnostic>& problems);
 

@@ -11,6 +11,7 @@
 #include "conf/ipmi_conf.hpp"
 #include "exec/energy_meter.hpp"
 #include "exec/identity.hpp"
+#include "exec/trusted_path.hpp"
 #include "io/process.hpp"
 #include "noded/context/activity.hpp"
 #include "noded/context/cluster_tres.hpp"
@@ -56,6 +57,7 @@ struct NodeSetup {
   NodeFacts facts;
   StepSettings settings;
   std::uint32_t slurm_user_id = 0;
+  exec::AlsoTrusted trusted{.gids = {0}};  ///< who may change the site's files and programs
   std::string supervisor_program;  ///< absolute path of flurmstepd
   Hardware hardware;               ///< to register with: found, or as configured with config_overrides
   std::optional<Hardware> measured = {};  ///< as found; none of an emulated node

@@ -17,6 +17,7 @@
 #include "io/event.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "path_check/permissions.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -50,8 +51,25 @@ Result<exec::StartedScript> start_confined(const ScriptCall& call) {
   return started;
 }
 
+exec::AlsoTrusted& script_owners() {
+  static exec::AlsoTrusted trusted{.gids = {0}};
+  return trusted;
+}
+
+/// Blocks. The permissions may have changed since the configuration was read.
+Result<void> check_script(const ScriptCall& call, const exec::AlsoTrusted& trusted) {
+  if (call.kind.starts_with("spank-")) return {};  // FLURM's own program
+  return path_check::require_safe_paths(
+      {{call.kind, call.program, path_check::ConfiguredPath::Rule::not_writable_if_exists}}, trusted);
+}
+
 /// A script's file system may hang, so the loop's thread does not touch it.
 io::Task<Result<exec::StartedScript>> start_off_loop(io::Loop& loop, const ScriptCall& call) {
+  auto checking = io::on_slow_worker(loop, [&call, trusted = script_owners()] {
+    const Blocked blocked;
+    return check_script(call, trusted);
+  });
+  if (const Result<void> safe = co_await checking; !safe) co_return fail(safe.error());
   if (call.confine) co_return start_confined(call);
   auto starting = io::on_slow_worker(loop, [&call] {
     const Blocked blocked;
@@ -62,6 +80,8 @@ io::Task<Result<exec::StartedScript>> start_off_loop(io::Loop& loop, const Scrip
 }
 
 }  // namespace
+
+void trust_scripts_of(exec::AlsoTrusted trusted) { script_owners() = std::move(trusted); }
 
 io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, ScriptCall call) {
   ScriptResult result;

@@ -7,6 +7,7 @@
 
 #include "base/result.hpp"
 #include "exec/environment.hpp"
+#include "exec/trusted_path.hpp"
 #include "io/process.hpp"
 #include "io/task.hpp"
 
@@ -33,8 +34,11 @@ struct ScriptCall {
   std::function<std::shared_ptr<void>(pid_t)> on_start{};
 };
 
-/// Runs one program to its end; kills it and its process group when the time is up. A program that cannot be started
-/// counts as one that exited with 127.
+/// Who may change the programs that are run from now on. Loop thread only.
+void trust_scripts_of(exec::AlsoTrusted trusted);
+
+/// Runs one program to its end; kills it and its process group when the time is up. A program that cannot be started,
+/// or that others can change, counts as one that exited with 127.
 io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, ScriptCall call);
 
 /// Runs the programs that the patterns name, a line each (slurm.conf Prolog and Epilog may be globs, and from 24.05 on be

@@ -346,11 +346,16 @@ bool Launcher::sees_own_devices() const {
   return conf::confinement_of(node_.setup.config, node_.setup.settings.cgroup).devices;
 }
 
-/// The plan itself where no container is asked for, or none can be run here.
+/// The plan itself where no container is asked for.
 io::Task<Result<exec::StepLaunch>> Launcher::in_container(exec::StepLaunch plan, std::string bundle) {
   const StepSettings& settings = node_.setup.settings;
-  if (bundle.empty() || !settings.oci) co_return plan;
+  if (bundle.empty()) co_return plan;
   const std::uint32_t job_id = plan.key.job_id;
+  if (!settings.oci) {
+    constexpr const char* kWhy = "--container cannot be used, because this node has no oci.conf";
+    log(Level::error, "noded.container", {{"job_id", job_id}, {"error", kWhy}});
+    co_return fail(Errc::not_supported, "{}", kWhy);
+  }
   auto working = put_in_container(node_, std::move(plan), std::move(bundle), *settings.oci);
   auto done = co_await working;
   if (!done) log(Level::error, "noded.container", {{"job_id", job_id}, {"error", done.error().text}});

@@ -27,7 +27,16 @@ NodeFaults::NodeFaults(NodeContext& node)
       launching_(node.loop, 0, [this] { return launch_check_.run(); }),
       clocks_(node.loop, kClockVerdictValidMs, [this] { return compare_clocks(node_); }),
       munged_(node.loop, kMungedVerdictValidMs, [this] { return node_.credentials.is_available(); }),
-      readiness_(node, [this] { return diagnose(); }) {}
+      readiness_(node, [this] { return check_readiness(); }) {}
+
+io::Task<std::string> NodeFaults::check_readiness() {
+  auto diagnosing = diagnose();
+  std::string fault = co_await diagnosing;
+  if (!check_configuration) co_return fault;
+  auto checking = check_configuration();
+  std::string of_configuration = co_await checking;
+  co_return fault.empty() ? of_configuration : fault;
+}
 
 io::Task<std::string> NodeFaults::diagnose() {
   auto checking = launching_.get();

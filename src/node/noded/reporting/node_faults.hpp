@@ -18,6 +18,8 @@ class NodeFaults {
   explicit NodeFaults(NodeContext& node);
 
   Readiness& readiness() { return readiness_; }
+  /// Returns the fault of the site's files and programs. readiness() calls it.
+  std::function<io::Task<std::string>()> check_configuration;
 
   /// After a launch has failed in this daemon.
   io::Task<std::string> diagnose();
@@ -37,6 +39,7 @@ class NodeFaults {
   io::Task<void> take_out(std::string fault);
 
  private:
+  io::Task<std::string> check_readiness();
   bool is_plausible(TimeS made_at) const;
 
   NodeContext& node_;

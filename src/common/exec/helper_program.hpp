@@ -1,4 +1,4 @@
-// cli/helper_program.hpp — finds a helper program of the daemons, in a build directory or an installation.
+// exec/helper_program.hpp — finds a helper program of the daemons, in a build directory or an installation.
 #pragma once
 #include <unistd.h>
 
@@ -6,7 +6,7 @@
 
 #include "exec/program.hpp"
 
-namespace flurm::cli {
+namespace flurm::exec {
 
 /// Empty if it is not installed.
 inline std::string helper_program(std::string_view name) {
@@ -17,4 +17,4 @@ inline std::string helper_program(std::string_view name) {
   return {};
 }
 
-}  // namespace flurm::cli
+}  // namespace flurm::exec

@@ -1,4 +1,4 @@
-// handlers/submit/script_records.hpp — jobs as job_submit.lua sees them.
+// leader/script_records.hpp — jobs as job_submit.lua sees them.
 #pragma once
 #include "jobsubmit/messages.hpp"
 #include "state/cluster_state.hpp"

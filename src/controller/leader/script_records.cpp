@@ -1,6 +1,6 @@
-// handlers/submit/script_records.cpp — see script_records.hpp.
+// leader/script_records.cpp — see script_records.hpp.
 // Source: slurm 26.05 src/lua/slurm_lua.c slurm_lua_job_record_field().
-#include "handlers/submit/script_records.hpp"
+#include "leader/script_records.hpp"
 
 #include "io/clock.hpp"
 #include "model/client_rules.hpp"
