@@ -18,7 +18,7 @@ This page lists the keys of Slurm's configuration files from 22.05 to 26.05, tho
 |---|---|
 | supported | the named test observes its effect |
 | not needed | it has no effect in FLURM's daemons, for the reason given |
-| not implemented | it has no effect, and causes a warning. In bold, it is an error unless you [waive it](../admin/configuration.md#waiving-a-setting) |
+| not implemented | it has no effect, and causes a warning. In bold, it is an error unless `WaivedSettings` names it |
 """
 ABOUT_REQUESTS = """# Request fields and flags
 

@@ -69,7 +69,7 @@ void report_paths(const std::vector<path_check::ConfiguredPath>& paths, const st
 }  // namespace
 
 void check_configured_paths(const conf::Config& config, const conf::WebOptions& web, const std::string& file,
-                         std::vector<conf::Diagnostic>& out) {
+                            std::vector<conf::Diagnostic>& out) {
   const std::string directory = file.substr(0, file.rfind('/') + 1), gather_file = directory + "acct_gather.conf";
   std::vector<conf::Diagnostic> reported_elsewhere;
   const auto profile =
@@ -101,7 +101,8 @@ void check_configured_paths(const conf::Config& config, const conf::WebOptions& 
   report_paths(paths, config.slurm_user_name, is_node, {out, file, 0});
 }
 
-void check_configured_paths(const conf::SlurmdbdConf& conf, const std::string& file, std::vector<conf::Diagnostic>& out) {
+void check_configured_paths(const conf::SlurmdbdConf& conf, const std::string& file,
+                            std::vector<conf::Diagnostic>& out) {
   std::vector<conf::Diagnostic> reported_elsewhere;
   const conf::Lines read = conf::read_lines(read_conf(file).value_or(""), file, read_conf, reported_elsewhere);
   report_paths(path_check::paths_of_accounting(conf, file, read.lines), conf.slurm_user,

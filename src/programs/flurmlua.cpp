@@ -1,6 +1,7 @@
 // programs/flurmlua.cpp — runs job_submit.lua or jobcomp.lua for flurmctld, which asks on standard input
-// (jobsubmit/messages.hpp): flurmlua SCRIPT CLUSTER_NAME. With a FOLDER behind these it calls one function of burst_buffer.lua
-// (jobsubmit/buffer_call.hpp). `flurmlua --check SCRIPT` prints "ok" or a syntax error, for flurm config check.
+// (jobsubmit/messages.hpp): flurmlua SCRIPT CLUSTER_NAME. With a FOLDER behind these it calls one function of
+// burst_buffer.lua (jobsubmit/buffer_call.hpp). `flurmlua --check SCRIPT` prints "ok" or a syntax error, for flurm
+// config check.
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>

@@ -11,6 +11,7 @@
 #include "exec/program.hpp"
 #include "path_check/settings.hpp"
 #include "wire/msg/persist.hpp"
+#include "wire/unsafe_settings.hpp"
 
 namespace flurm::dbd {
 
@@ -77,16 +78,20 @@ Result<void> check_permissions(const Settings::Values& values, const auth::User&
 }
 
 Result<Settings::Values> Settings::reread(const std::string& path) const {
-  FLURM_TRY(Values read, load_settings(path));
-  const std::vector<path_check::Finding> findings =
-      path_check::check_paths(read.paths, path_check::trusted_accounts(auth::this_user(), read.exemptions));
-  path_check::log_findings(findings);
-  {
-    std::lock_guard lock(mutex_);
-    unsafe_keys_ = path_check::keys_of(findings);
+  Result<Values> read = load_settings(path);
+  std::vector<std::string> keys;
+  if (read) {
+    const std::vector<path_check::Finding> findings =
+        path_check::check_paths(read->paths, path_check::trusted_accounts(auth::this_user(), read->exemptions));
+    path_check::log_findings(findings);
+    keys = path_check::keys_of(findings);
+    if (!findings.empty())
+      read = fail(Errc::eperm, "{}: {}", findings.front().key, path_check::advice_for(findings.front()));
   }
-  if (findings.empty()) return read;
-  return fail(Errc::eperm, "{}: {}", findings.front().key, path_check::advice_for(findings.front()));
+  if (!read && keys.empty()) keys.emplace_back(wire::kRejectedConfiguration);
+  const std::lock_guard lock(mutex_);
+  unsafe_keys_ = std::move(keys);
+  return read;
 }
 
 Result<void> check_host(const conf::SlurmdbdConf& conf) {

@@ -47,7 +47,7 @@ class Settings {
   /// Reads the file again, without putting it into force. Call it as SlurmUser. Errors: those of load_settings() and
   /// check_permissions().
   Result<Values> reread(const std::string& path) const;
-  /// The settings whose permissions made the last reread() fail.
+  /// The settings whose permissions made the last reread() fail, or else wire::kRejectedConfiguration if it failed.
   std::vector<std::string> unsafe_keys() const {
     std::lock_guard lock(mutex_);
     return unsafe_keys_;

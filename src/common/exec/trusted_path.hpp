@@ -14,7 +14,8 @@ namespace flurm::exec {
 /// Who may own and write files, besides root and the effective user.
 struct AlsoTrusted {
   uid_t uid = 0;
-  std::vector<gid_t> gids{};  ///< for the site's paths only: the group's permission bits also stand for an access control list
+  std::vector<gid_t>
+      gids{};  ///< for the site's paths only: the group's permission bits also stand for an access control list
   std::vector<uid_t> more_uids{};
   bool everybody = false;
 };

@@ -10,7 +10,6 @@
 #include "daemon/communication.hpp"
 #include "exec/plugstack.hpp"
 #include "conf/restart_settings.hpp"
-#include "config_loader/enforcement.hpp"
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/audit/config_changes.hpp"
 #include "handlers/request_table.hpp"
@@ -694,26 +693,11 @@ io::Task<> Core::configure_again() {
 
 io::Task<Result<void>> Core::reread(bool checks_books) {
   Result<LoadedConfig> loaded;
-  Result<conf::FlurmConf> own;
   conf::FlurmConf in_effect = flurm_conf_;
   in_effect.exemptions = controller_.exemptions;
-  Result<void> enforceable;
-  auto loading = io::access_file(loop_, "slurm.conf", [&] {
-    loaded = load_config(controller_.config_file);
-    std::vector<conf::Diagnostic> shown_at_start;
-    own = site::load_flurm_conf(std::filesystem::path(controller_.config_file).replace_filename("flurm.conf"), shown_at_start);
-    if (loaded && loaded->config) enforceable = site::check_reconfiguration(*loaded, in_effect);
-  });
+  auto loading = io::access_file(loop_, "slurm.conf", [&] { loaded = reload_files(controller_.config_file, in_effect); });
   co_await loading;
   if (!loaded) co_return std::unexpected(loaded.error());
-  if (own && (own->backfill != flurm_conf_.backfill || own->retry_rules != flurm_conf_.retry_rules ||
-              own->recovery_policy != flurm_conf_.recovery_policy))
-    log(Level::warn, "ctld.restart_needed", {{"settings", "the policies in flurm.conf"}});
-  log_diagnostics(loaded->diagnostics);
-  if (!loaded->config)
-    co_return fail(Errc::einval, "slurm.conf has errors; the previous configuration remains in effect");
-  if (!enforceable)
-    co_return fail(Errc::einval, "{}; the previous configuration remains in effect", enforceable.error().text);
   if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
     for (const auto check : {check_partition_qos, check_denied_qos})
       if (const auto known = check(*loaded->config, *state->books); !known)

@@ -151,7 +151,9 @@ void PermissionMonitor::publish() {
   }
   std::set<std::string> texts(node_problems_.begin(), node_problems_.end());
   for (const std::string& key : own_.keys()) texts.insert(unsafe_key_text(key, "flurmctld"));
-  for (const std::string& key : accounting_keys_) texts.insert(unsafe_key_text(key, "flurmdbd"));
+  for (const std::string& key : accounting_keys_)
+    texts.insert(key == wire::kRejectedConfiguration ? "flurmdbd has rejected slurmdbd.conf (see its log)"
+                                                     : unsafe_key_text(key, "flurmdbd"));
   std::erase_if(published_, [&](const auto& entry) { return !texts.contains(entry.first); });
   for (const std::string& text : texts) published_[text].set({text});
 }

@@ -17,7 +17,8 @@ jobsubmit::Judges::Options lua_worker_options(const ControllerContext& context, 
   environment.set("PATH",
                   fmt::format("{}{}/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", path, path.empty() ? "" : ":"));
   environment.set("SLURM_CONF", context.config_file);
-  environment.set(jobsubmit::kLuaVersionVariable, context.lua.version.empty() ? jobsubmit::kUnknownLuaVersion : context.lua.version);
+  environment.set(jobsubmit::kLuaVersionVariable,
+                  context.lua.version.empty() ? jobsubmit::kUnknownLuaVersion : context.lua.version);
   environment.set(jobsubmit::kGresFormVariable, context.lua.gres_form);
   return {.program = flurmlua_program() + (context.lua.version == "5.1" ? "51" : ""),
           .script = std::filesystem::path(context.config_file).parent_path() / script,
@@ -58,8 +59,8 @@ io::Task<Result<void>> CompletionScript::record(ControllerContext& context, std:
   if (!verdict || verdict->code != 0)
     log(Level::error, "jobcomp.script_failed",
         {{"job_id", job->id.v},
-         {"error", verdict ? fmt::format("return code {}", static_cast<std::int32_t>(verdict->code))
-                           : verdict.error().text}});
+         {"error",
+          verdict ? fmt::format("return code {}", static_cast<std::int32_t>(verdict->code)) : verdict.error().text}});
   co_return Result<void>{};
 }
 

@@ -47,7 +47,8 @@ class Checker {
 
   void check_keys() {
     for (const conf::Diagnostic& each : site_.loaded.diagnostics)
-      add(each.severity == conf::Severity::error ? problem : warning, each.critical ? "plugins" : "slurm.conf", conf::to_string(each));
+      add(each.severity == conf::Severity::error ? problem : warning, each.critical ? "plugins" : "slurm.conf",
+          conf::to_string(each));
     if (config_.switch_type == "switch/nvidia_imex")
       add(problem, "plugins", "SwitchType: IMEX channels cannot be transferred, or shared with a running slurmctld");
     if (found_.empty()) add(good, "slurm.conf", "all keys and plugins keep their effect");

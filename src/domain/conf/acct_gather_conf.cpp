@@ -82,6 +82,8 @@ Result<void> take(InfluxConf& conf, const Pair& pair, const Report& report) {
   if (same_word(pair.key, "ProfileInfluxDBRTPolicy")) return set_name(conf.retention_policy, pair.value);
   if (same_word(pair.key, "ProfileInfluxDBFrequency")) take_seconds(conf.frequency_s, pair, report);
   if (same_word(pair.key, "ProfileInfluxDBTimeout")) take_seconds(conf.timeout_s, pair, report);
+  if (same_word(pair.key, "ProfileInfluxDBFlags") && pair.value.contains('='))
+    report.critical(pair.key, "a flag takes no value");
   if (same_word(pair.key, "ProfileInfluxDBFlags"))
     conf.grouped_fields = std::ranges::any_of(split_list(pair.value),
                                               [](std::string_view word) { return same_word(word, "grouped_fields"); });

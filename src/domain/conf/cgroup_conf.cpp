@@ -15,6 +15,9 @@ Result<void> cgroup_slice(std::string_view value, CgroupConf& out) {
 }
 
 Result<void> extra_controllers(std::string_view value, CgroupConf& out) {
+  static constexpr Word kControllers[] = {{"all", 0},  {"cpu", 0},     {"cpuset", 0}, {"memory", 0}, {"io", 0},
+                                          {"pids", 0}, {"hugetlb", 0}, {"rdma", 0},   {"misc", 0},   {"dmem", 0}};
+  FLURM_TRY_VOID(parse_flags(value, kControllers));
   out.enable_extra_controllers = same_word(value, "all") ? "io,pids,rdma,hugetlb,misc" : lower(value);
   return {};
 }

@@ -60,8 +60,12 @@ class GresReader {
       expand(key, value, report, gres.files);
     } else if (is("Cores") || is("CPUs")) {
       if (is("Cores") || gres.cores.empty()) gres.cores = value;
+      if (value.find_first_not_of("0123456789,-:[]") != value.npos)
+        report.critical(key, fmt::format("'{}' is not allowed; allowed: core numbers such as 0-3,8", value));
     } else if (is("Link") || is("Links")) {
       gres.links = value;
+      if (value.find_first_not_of("0123456789,-") != value.npos)
+        report.critical(key, fmt::format("'{}' is not allowed; allowed: numbers such as -1,0,2", value));
     } else if (is("Flags")) {
       gres.flags = value;
       if (auto known = parse_flags(value, kGresFlags); !known) report.error(key, known.error().text);

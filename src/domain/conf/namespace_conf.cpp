@@ -115,8 +115,7 @@ void check_layout(const Yaml& mapping, std::string_view parent, const Report& of
       report.critical(key, "does not belong at this level; check its indentation");
     } else if (takes_options != (value.kind == Yaml::Kind::dictionary) ||
                (key == "node_confs" && value.kind != Yaml::Kind::list)) {
-      report.critical(
-          key, fmt::format("cannot be a {}; check for a missing or extra '-'", kind_name(value.kind)));
+      report.critical(key, fmt::format("cannot be a {}; check for a missing or extra '-'", kind_name(value.kind)));
     } else if (takes_options) {
       check_layout(value, "options", report);
     } else if (key == "node_confs") {

@@ -318,9 +318,8 @@ std::vector<WrongOption> read(std::string_view list, S& out) {
   if constexpr (std::is_same_v<S, AuthOptions>)
     if (list.starts_with('/') && !list.contains('=')) out.socket = list;
   for (const Option<S>& option : kOptions<S>)
-    read_option(list, option.name, wrong, [&](OptionValue value) {
-      return std::visit(OptionReader<S>{option, value, out}, option.member);
-    });
+    read_option(list, option.name, wrong,
+                [&](OptionValue value) { return std::visit(OptionReader<S>{option, value, out}, option.member); });
   return wrong;
 }
 

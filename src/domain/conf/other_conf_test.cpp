@@ -156,7 +156,7 @@ TEST(OciConf, needs_a_way_to_run_containers) {
     EXPECT_FALSE(parse_oci_conf(wrong, "f", no_include, out)) << wrong;
   for (const std::string ignored : {"%j", "/%r", "/%"}) {
     EXPECT_EQ(parse_oci_conf("RunTimeRun=a\nContainerPath=" + ignored, "f", no_include, out)->container_path, "");
-    EXPECT_TRUE(out.back().message.contains(ignored + "' is ignored"));
+    EXPECT_TRUE(out.back().message.contains(ignored + "' is not allowed"));
   }
 }
 
@@ -192,8 +192,7 @@ TEST(InfluxConf, says_where_samples_go) {
   EXPECT_EQ(parse_influx_conf("ProfileInfluxDBHost=https://db" + rest, "f", no_include, out)->port, 443);
   for (const std::string& wrong :
        {std::string("ProfileInfluxDBHost=db"), rest, "ProfileInfluxDBHost=ftp://db" + rest,
-        "ProfileInfluxDBHost=db:http" + rest, "ProfileInfluxDBHost=db\nProfileInfluxDBPass=x" + rest,
-        "ProfileInfluxDBHost=db\nProfileInfluxDBDefault=some" + rest})
+        "ProfileInfluxDBHost=db:http" + rest, "ProfileInfluxDBHost=db\nProfileInfluxDBPass=x" + rest})
     EXPECT_FALSE(parse_influx_conf(wrong, "f", no_include, out)) << wrong;
 }
 

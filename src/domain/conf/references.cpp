@@ -5,7 +5,9 @@
 #include <set>
 
 #include "conf/lines.hpp"
+#include "conf/node_gres.hpp"
 #include "conf/power.hpp"
+#include "conf/support_table.hpp"
 #include "conf/values.hpp"
 #include "model/task_set.hpp"
 #include "model/tres.hpp"
@@ -65,6 +67,22 @@ class ReferenceCheck {
       line_of_("PriorityWeightTRES").warning("PriorityWeightTRES", "has no effect without priority/multifactor");
   }
 
+  /// Each distinct value is checked once, because thousands of nodes share it.
+  void check_nodes() const {
+    std::set<std::string_view> lists, parameters;
+    for (const NodeDef& node : config_.nodes) {
+      if (lists.insert(node.gres).second) check_gres(node);
+      if (!parameters.insert(node.parameters).second) continue;
+      const Report report = line_of_("NodeName");
+      for (const WrongOption& each : OptionList<NodeOptions>(node.parameters).wrong())
+        report.critical("Parameters", fmt::format("node {}: {} {}", node.name, each.name, each.why));
+      for (const std::string_view option : split_list(node.parameters))
+        if (!find_setting("slurm.conf", "SlurmdParameters", option.substr(0, option.find('='))))
+          report.critical("Parameters", fmt::format("node {}: {} is unknown", node.name, option),
+                          fmt::format("Parameters:{}", option));
+    }
+  }
+
   void check_power_exceptions() const {
     const auto kept = parse_kept_nodes(config_.suspend_exc_nodes);
     if (!kept) refuse("SuspendExcNodes", config_.suspend_exc_nodes, kept.error().text);
@@ -104,6 +122,20 @@ class ReferenceCheck {
   }
 
  private:
+  void check_gres(const NodeDef& node) const {
+    for (const std::string_view item : split_list(node.gres)) {
+      if (item.contains(')') && !item.contains('(')) continue;  // the rest of "(S:0,1)"
+      const std::vector<GresCount> read = parse_node_gres(item);
+      if (read.empty())
+        line_of_("NodeName")
+            .critical("Gres", fmt::format("node {}: '{:.64}' is not NAME[:TYPE][:COUNT]", node.name, item));
+      else if (!config_.gres_plugins.empty() && !has_option(config_.gres_plugins, read.front().name))
+        line_of_("NodeName")
+            .critical("Gres", fmt::format("node {}: {} is not in GresTypes", node.name, read.front().name),
+                      "Gres:" + read.front().name);
+    }
+  }
+
   void refuse(std::string_view key, std::string_view value, std::string_view why, std::string_view waiver = {}) const {
     line_of_(key).critical(key, fmt::format("'{:.64}' is not allowed: {}", value, why), waiver);
   }
@@ -119,6 +151,7 @@ void check_references(const Config& config, const std::function<Report(std::stri
   const ReferenceCheck check(config, line_of);
   check.check_lists();
   check.check_tres();
+  check.check_nodes();
   check.check_power_exceptions();
   check.check_prerequisites();
 }

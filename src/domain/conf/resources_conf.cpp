@@ -94,8 +94,8 @@ std::vector<Hierarchy> parse_resources_conf(std::string_view text, const Config&
   const auto whole = parse_yaml(text);
   if (!whole || (whole->kind != Yaml::Kind::list && whole->kind != Yaml::Kind::null) ||
       whole->items.size() > kHierarchiesMax) {
-    report.critical("",
-                    whole ? fmt::format("expected a list of at most {} resources", kHierarchiesMax) : whole.error().text);
+    report.critical(
+        "", whole ? fmt::format("expected a list of at most {} resources", kHierarchiesMax) : whole.error().text);
     return {};
   }
   KnownNodes known;
@@ -111,8 +111,7 @@ std::vector<Hierarchy> parse_resources_conf(std::string_view text, const Config&
     if (hierarchy)
       all.push_back(std::move(*hierarchy));
     else
-      report.at(report.file, name ? name->line : 0)
-          .critical(name ? name->text : "resource", hierarchy.error().text);
+      report.at(report.file, name ? name->line : 0).critical(name ? name->text : "resource", hierarchy.error().text);
   }
   return all;
 }

@@ -106,12 +106,12 @@ std::string suggestion_for(const Setting& unknown) {
 /// and ignores. A name that resembles nothing known is taken for one of those.
 bool may_be_slurms(const Setting& unknown, const std::string& suggestion) {
   const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
-  if (!suggestion.empty() || !std::ranges::all_of(unknown.name, is_plain) || unknown.within.ends_with("Type") ||
-      unknown.within.ends_with("Types"))
+  const bool is_number = !unknown.name.empty() && unknown.name.front() <= '9';  // as in max_array_tasks=1,000
+  if (!suggestion.empty() || is_number || !std::ranges::all_of(unknown.name, is_plain) ||
+      unknown.within.ends_with("Type") || unknown.within.ends_with("Types"))
     return false;
-  return unknown.file == "slurm.conf" ||
-         (unknown.file == "slurmdbd.conf" && !unknown.within.empty() &&
-          find_setting("slurm.conf", unknown.within, unknown.name));
+  return unknown.file == "slurm.conf" || (unknown.file == "slurmdbd.conf" && !unknown.within.empty() &&
+                                          find_setting("slurm.conf", unknown.within, unknown.name));
 }
 
 void report_setting(const Setting& setting, const Report& report) {

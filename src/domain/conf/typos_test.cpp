@@ -23,15 +23,28 @@ struct Harmless {
   std::string_view reason, settings;
 };
 
-/// For both kinds of typo. "Key:*" stands for all options of a key.
+/// For both kinds of typo. "Key:*" stands for all options of a key, and "*End" for all names with that end.
 constexpr Harmless kHarmlessTypos[] = {
     {"they only change what is logged", "DebugFlags,DebugFlags:*,LogTimeFormat,DebugLevelSyslog"},
 };
 
 /// Besides these, a value is harmless if the support table says that its setting has no effect.
 constexpr Harmless kHarmlessValues[] = {
-    {"a path; path_check finds a program that is missing, and a daemon fails where it opens a file", "PATHS"},
-    {"a name or text that the site chooses", "NAMES"},
+    {"the path of a program, which path_check looks up on the host",
+     "*log,*Slurmctld,*Prog,*Program,*Script,Helper,PowerAction,JobCompLoc"},
+    {"another path, or a command line",
+     "*File,*Files,*Dir,*DirBase,*Path,Dirs,StorageLoc,StateSaveLocation,TmpFS,PlugStackConfig,CgroupMountpoint,"
+     "AuthInfo,"
+     "socket,jwks,jwt_key,StorageParameters:*,RunTimeCreate,RunTimeDelete,RunTimeKill,RunTimeQuery,RunTimeRun,"
+     "RunTimeStart"},
+    {"a host, or a list of nodes that need not exist yet",
+     "*Host,*Addr,*Nodes,NodeHostname,BackupController,ControlMachine,Controllers,SlurmAddress,HttpUrl,MailDomain"},
+    {"a name that only the name service or accounting knows",
+     "*User,*Users,*Groups,*Accounts,*Qos,AllowUserBoot,WaivedSettings"},
+    {"a name, a secret or a text that the site chooses",
+     "*Name,*Pass,*Exclude,Cookie,NodeSet,Feature,Features,GresTypes,Type,Licenses,Reason,Topology,resource,topic,"
+     "topic_job_start,userclaimfield,Directive,MutuallyExclusive,DisableHooks,PMIxEnv,SysfsInterfaces,options,"
+     "ProfileInfluxDBDatabase,ProfileInfluxDBRTPolicy,HttpProxyUserHeader"},
 };
 
 constexpr std::string_view kSlurmConf =
@@ -45,7 +58,8 @@ const std::map<std::string_view, std::string_view> kBases = {
     {"slurm.conf", kSlurmConf},
     {"slurmdbd.conf", "StorageType=accounting_storage/sqlite\n"},
     {"oci.conf", "RunTimeRun=run\n"},
-    {"acct_gather.conf", "ProfileHDF5Dir=/p\nProfileInfluxDBHost=h\nProfileInfluxDBDatabase=d\nProfileInfluxDBUser=u\n"},
+    {"acct_gather.conf",
+     "ProfileHDF5Dir=/p\nProfileInfluxDBHost=h\nProfileInfluxDBDatabase=d\nProfileInfluxDBUser=u\n"},
     {"topology.conf", "SwitchName=s1 Nodes=n1\nBlockName=b1 Nodes=n1\n"},
 };
 
@@ -77,6 +91,13 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"CpuFreqDef", "=Performance"},
     {"CpuFreqGovernors", "=Performance"},
     {"DbdBackupHost", "=h\nStorageType=accounting_storage/mysql"},
+    {"CpuSpecList", "=0,1 CPUs=4"},
+    {"Gres", "=gpu:a:1"},
+    {"Parameters", "=allow_ecores"},
+    {"EnableExtraControllers", "=io"},
+    {"AuthAltParameters", "=max_token_lifespan=1"},
+    {"group", "\nMCSParameters=enforced:staff"},
+    {"node_reg_mem_percent", "=90"},
     {"DisableIPv4", ",EnableIPv6"},
     {"EnergyIPMIPowerSensors", "=Node=1"},
     {"Exclusive", "=NODE"},
@@ -277,7 +298,9 @@ class Typos {
     const bool is_option = !row.within.empty();
     for (const Harmless& group : list)
       for (const std::string_view entry : split_list(group.settings))
-        if (same_word(entry, row.name) || (is_option && entry == fmt::format("{}:*", row.within))) {
+        if (same_word(entry, row.name) ||
+            (entry.starts_with('*') && lower(row.name).ends_with(lower(entry.substr(1)))) ||
+            (is_option && entry == fmt::format("{}:*", row.within))) {
           needed.insert(entry);
           return true;
         }

@@ -84,7 +84,8 @@ class YamlParser {
       FLURM_TRY_VOID(advance());  // fails on trailing text
       const bool has_content = event_.type == YAML_SEQUENCE_START_EVENT || event_.type == YAML_MAPPING_START_EVENT ||
                                (event_.type == YAML_SCALAR_EVENT && event_.data.scalar.length != 0);
-      if (has_content) return fail(Errc::einval, "line {}: a second document begins; remove the '---' before it", line());
+      if (has_content)
+        return fail(Errc::einval, "line {}: a second document begins; remove the '---' before it", line());
     }
     return root;
   }

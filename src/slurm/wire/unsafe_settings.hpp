@@ -15,4 +15,7 @@ inline constexpr MsgType kUnsafeSettings{0xf110};
 /// The comment in the response to DBD_REGISTER_CTLD of a flurmdbd that knows the request.
 inline constexpr std::string_view kKnowsUnsafeSettings = "flurmdbd";
 
+/// Among flurmdbd's keys: it found errors when it last reread slurmdbd.conf.
+inline constexpr const char* kRejectedConfiguration = "rejected";
+
 }  // namespace flurm::wire

@@ -18,8 +18,8 @@ enum class Occasion : std::uint8_t {
 /// The policies of flurm.conf against slurm.conf.
 void check_recovery_rules(const conf::Config& config, const conf::FlurmConf& own, const conf::Report& report);
 
-/// Completes loaded.diagnostics: adds those of the nodes' files and those that need flurm.conf, and applies its waivers.
-/// loaded.config must be set. Blocks. Errors: einval, with the first error.
+/// Completes loaded.diagnostics: adds those of the nodes' files and those that need flurm.conf, and applies its
+/// waivers. loaded.config must be set. Blocks. Errors: einval, with the first error.
 Result<void> check_rules(LoadedConfig& loaded, const conf::FlurmConf& own, Occasion occasion);
 
 /// The controller's programs and files on this host, except those on a file system that hangs. Blocks and forks, so

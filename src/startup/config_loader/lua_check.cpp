@@ -59,8 +59,8 @@ void check_lua_script(const conf::LuaOptions& options, const conf::Report& repor
   const auto result = exec::try_program(program, {"--check", script}, exec::environment_and({}));
   if (!result) return report.warning("", "is not checked: " + result.error().text);
   if (*result != "ok")
-    report.critical("", fmt::format("does not compile{}: {}", options.version == "5.1" && has_dialect ? " with Lua 5.1" : "",
-                                    *result));
+    report.critical("", fmt::format("does not compile{}: {}",
+                                    options.version == "5.1" && has_dialect ? " with Lua 5.1" : "", *result));
 }
 
 void check_lua_scripts(const conf::Config& config, const conf::LuaOptions& options, const std::string& folder,

@@ -35,8 +35,8 @@ conf::Exemptions read_exemptions(const std::string& conf_file) {
 std::string default_log_file(const std::string& conf_file, const std::string& name) {
   std::vector<conf::Diagnostic> problems;
   const auto no_include = [](const std::string& file) -> Result<std::string> { return fail(Errc::io, "{}", file); };
-  const auto conf =
-      conf::parse_flurm_conf(flurm_conf_text(conf_file), "flurm.conf", no_include, variables({"FLURM_LOG_DIR"}), problems);
+  const auto conf = conf::parse_flurm_conf(flurm_conf_text(conf_file), "flurm.conf", no_include,
+                                           variables({"FLURM_LOG_DIR"}), problems);
   return conf && !conf->log_dir.empty() ? conf->log_dir + "/" + name + ".log" : "";
 }
 

@@ -18,9 +18,9 @@
 #include <fstream>
 #include <set>
 
-#include "io/host_address.hpp"
 #include "base/words.hpp"
 #include "exec/fd.hpp"
+#include "io/host_address.hpp"
 
 namespace flurm::daemon {
 namespace {

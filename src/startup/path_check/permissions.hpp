@@ -1,4 +1,5 @@
-// path_check/permissions.hpp — whether users can change a configured path or read its secret, and whether a program runs.
+// path_check/permissions.hpp — whether users can change a configured path or read its secret, and whether a program
+// runs.
 #pragma once
 #include <cstdint>
 #include <string>

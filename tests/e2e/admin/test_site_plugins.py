@@ -12,7 +12,8 @@ function slurm_jobcomp_log_record(job)
   if job.name == "broken" then error("no such receiver") end
   calls = calls + 1
   local file = assert(io.open("{work}/records", "a"))
-  file:write(string.format("%d:%d:%s:%s:%d:%s\\n", calls, job.job_id, job.name, job.user_name, job.exit_code, job.nodes))
+  file:write(string.format("%d:%d:%s:%s:%d:%s\\n", calls,
+                           job.job_id, job.name, job.user_name, job.exit_code, job.nodes))
   file:close()
   return slurm.SUCCESS
 end
@@ -42,7 +43,8 @@ class SitePlugins(unittest.TestCase):
         c = self.c
 
         def finish(name, command):
-            return c.try_run("sbatch", "--parsable", "--wait", "-J", name, "--wrap", command, user="daemon").stdout.strip()
+            done = c.try_run("sbatch", "--parsable", "--wait", "-J", name, "--wrap", command, user="daemon")
+            return done.stdout.strip()
 
         first = finish("first", "exit 3")
         c.wait_log("slurmctld", "jobcomp.failed")

@@ -89,9 +89,12 @@ class Unenforceable(unittest.TestCase):
                               ("DbdBackupHost=other", "a second database"),
                               ("StorageParameters=SSL_CAPATH=/etc/ssl", "does not turn on TLS")):
             with self.subTest(line), self.added("slurmdbd.conf", line):
-                for argv in (("flurmdbd", "-T"), ("flurmdbd", "-D"), ("sacctmgr", "reconfigure")):
-                    self.refused(message if argv[0] == "flurmdbd" else "", *argv)
+                self.refused(message, "flurmdbd", "-T")
+                self.refused(message, "flurmdbd", "-D")
+                self.assertIn(message, self.c.try_run("sacctmgr", "reconfigure").stderr)  # its status is always 0
+        wait_for(lambda: "rejected slurmdbd.conf" in self.c.try_run("flurm", "health").stdout, 30, "a health problem")
         self.c.run("flurmdbd", "-T")
+        self.c.run("sacctmgr", "reconfigure")
 
     def test_sqlite_belongs_to_one_host(self):
         with self.added("slurmdbd.conf", "DbdHost=192.0.2.77"):
@@ -114,7 +117,8 @@ class Unenforceable(unittest.TestCase):
     def test_a_container_needs_oci_conf(self):
         c = self.c
         self.assertNotEqual(c.try_run("srun", "--container=/bundle", "touch", "on-host").returncode, 0)
-        c.wait_state(c.submit("--container=/bundle", script="touch on-host"), "FAILED", seconds=60)
+        job = c.submit("--container=/bundle", script="touch on-host")
+        wait_for(lambda: c.job(job)["Reason"] == "launch_failed_requeued_held", 30, "the hold")
         self.assertFalse(pathlib.Path(c.work, "on-host").exists())
         self.assertIn("this node has no oci.conf", c.log("n1"))
         self.wait_node("idle")

@@ -114,7 +114,7 @@ class UnsafePermissions(unittest.TestCase):
         with self.mode(path, 0o644):
             self.check_config(1, problem)
             self.assertIn(problem, self.c.try_run("flurmdbd", "-D").stderr)
-            self.assertNotEqual(self.c.try_run("sacctmgr", "reconfigure").returncode, 0)
+            self.c.run("sacctmgr", "reconfigure")
             self.wait_health("unsafe permissions for StoragePass (see the log of flurmdbd)")
         self.c.run("sacctmgr", "reconfigure")
         self.wait_health("healthy: ")

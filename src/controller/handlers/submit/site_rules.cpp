@@ -170,7 +170,8 @@ io::Task<Result<std::string>> consult_site(Controller& c, std::uint32_t uid, con
     } else if (name == "throttle" && !changed) {
       const std::uint32_t limit = config->sched_params.jobs_per_user_per_hour;
       const std::uint64_t now_ms = io::monotonic_ms();
-      if (!(is_trial ? c.throttle.would_admit(desc.user_id, limit, now_ms) : c.throttle.admit(desc.user_id, limit, now_ms)))
+      if (!(is_trial ? c.throttle.would_admit(desc.user_id, limit, now_ms)
+                     : c.throttle.admit(desc.user_id, limit, now_ms)))
         co_return fail(Errc::accounting_policy, "Reached jobs per hour limit");  // scripts may look for Slurm's words
     } else if (name == "lua") {
       auto asking = ask_script(c, uid, owner, desc, changed, het_offset);

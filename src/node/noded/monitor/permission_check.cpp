@@ -28,10 +28,10 @@ PermissionCheck::PermissionCheck(NodeContext& node) : node_(node), checker_(node
 io::Task<std::string> PermissionCheck::run() {
   constexpr std::uint64_t kWaitMs = 2000;
   const NodeSetup& setup = node_.setup;
-  checker_.start([config = setup.config, file = setup.facts.slurm_conf, settings = setup.settings,
-                  trusted = setup.trusted] {
-    return path_check::check_paths(configured_paths(config, file, settings), trusted);
-  });
+  checker_.start(
+      [config = setup.config, file = setup.facts.slurm_conf, settings = setup.settings, trusted = setup.trusted] {
+        return path_check::check_paths(configured_paths(config, file, settings), trusted);
+      });
   ++waiting_;
   auto checking = checked_.changed(io::Deadline::in_ms(kWaitMs));
   (void)co_await checking;
@@ -39,9 +39,9 @@ io::Task<std::string> PermissionCheck::run() {
   const auto error = std::ranges::find_if(checker_.findings(), &path_check::Finding::is_error);
   if (error == checker_.findings().end()) co_return "";
   // Anybody can read the reason, so it names no path.
-  co_return passing_fault(fmt::format("{} {}; see the log of flurmnd", error->key,
-                                      error->kind == path_check::Finding::Kind::unsafe ? "has unsafe permissions"
-                                                                                       : "cannot be run"));
+  co_return passing_fault(
+      fmt::format("{} {}; see the log of flurmnd", error->key,
+                  error->kind == path_check::Finding::Kind::unsafe ? "has unsafe permissions" : "cannot be run"));
 }
 
 rpc::Reply PermissionCheck::respond(const rpc::Request& request) const {
