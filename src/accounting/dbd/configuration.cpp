@@ -1,6 +1,8 @@
 // dbd/configuration.cpp — see the header.
 #include "dbd/configuration.hpp"
 
+#include <unistd.h>
+
 #include <filesystem>
 #include <fstream>
 
@@ -80,7 +82,8 @@ Result<void> check_permissions(const Settings::Values& values, const auth::User&
 Result<Settings::Values> Settings::reread(const std::string& path) const {
   Result<Values> read = load_settings(path);
   std::vector<std::string> keys;
-  if (read) {
+  // The name service may hang, so it is asked only if a path needs a trusted group or user.
+  if (read && !path_check::require_safe_paths(read->paths, {.uid = geteuid(), .gids = {0}})) {
     const std::vector<path_check::Finding> findings =
         path_check::check_paths(read->paths, path_check::trusted_accounts(auth::this_user(), read->exemptions));
     path_check::log_findings(findings);

@@ -25,6 +25,7 @@ void add_script_record(jobsubmit::JobRecords& records, const state::ClusterState
     details.total_nodes = static_cast<std::uint32_t>(job.allocation->shares.size());
     info.num_cpus = request.min_cpus;
   }
+  if (job.allocation && job.state.completing()) info.nodes = job.allocation->nodes;  // clients see what is left of it
   info.time_limit = job.time_limit;
   info.max_cpus = request.max_cpus;
   info.num_nodes = request.min_nodes;

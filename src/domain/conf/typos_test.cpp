@@ -98,6 +98,7 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"AuthAltParameters", "=max_token_lifespan=1"},
     {"group", "\nMCSParameters=enforced:staff"},
     {"node_reg_mem_percent", "=90"},
+    {"SwitchParameters", "=imex_channel_count=1"},
     {"DisableIPv4", ",EnableIPv6"},
     {"EnergyIPMIPowerSensors", "=Node=1"},
     {"Exclusive", "=NODE"},
@@ -275,9 +276,11 @@ std::vector<std::string> candidate_values(const Setting& row) {
   if (const Key<Config>* key = row.file == "slurm.conf" ? find_key(slurm_keys(), row.name) : nullptr)
     for (const auto words : {key->words, key->choices})
       for (const Word& word : words) values.push_back(fmt::format("={}", word.name));
-  if (has_options(row.file, row.name))
+  if (has_options(row.file, row.name) && !kLineStarts.contains(row.name)) {
+    if (row.name.contains("Param")) values.resize(kSamples.count(row.name));
     for (const Setting& option : all_settings())
       if (option.file == row.file && option.within == row.name) values.push_back("=" + option.name);
+  }
   return values;
 }
 

@@ -69,8 +69,11 @@ Result<void> check_reconfiguration(LoadedConfig& loaded, conf::FlurmConf& in_eff
     next.recovery_policy = read.recovery_policy;
   }
   FLURM_TRY_VOID(check_rules(loaded, next, Occasion::change));
-  FLURM_TRY_VOID(path_check::require_safe_paths(path_check::paths_of_controller(*loaded.config, loaded.path, next.web),
-                                                path_check::trusted_accounts(auth::this_user(), next.exemptions)));
+  // The name service may hang, so it is asked only if a path needs a trusted group or user.
+  const auto paths = path_check::paths_of_controller(*loaded.config, loaded.path, next.web);
+  if (!path_check::require_safe_paths(paths, {.uid = geteuid(), .gids = {0}}))
+    FLURM_TRY_VOID(
+        path_check::require_safe_paths(paths, path_check::trusted_accounts(auth::this_user(), next.exemptions)));
   in_effect.exemptions = std::move(next.exemptions);
   return {};
 }

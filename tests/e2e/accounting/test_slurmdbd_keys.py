@@ -1,11 +1,13 @@
 """The keys of slurmdbd.conf that restrict, purge, or secure the connection to the database."""
 
+import os
 import pathlib
 import shutil
 import sqlite3
 import subprocess
 import unittest
 from contextlib import closing
+from unittest import mock
 
 from harness import runner
 from harness.accounted import Accounted, MariaDb, PostgreSql
@@ -50,10 +52,11 @@ class Site(Accounted):
 
 
 class Keys(unittest.TestCase):
-    def test_keys_without_effect_are_warnings(self):
+    @mock.patch.dict(os.environ, FLURM_WAIVED_SETTINGS="TLSType,KeyOfALaterRelease")
+    def test_waived_keys_are_warnings(self):
         with Site("HashPlugin=hash/sha3\nTLSType=tls/s2n\nTLSParameters=x\nKeyOfALaterRelease=1\n") as c:
             for key in "TLSType", "KeyOfALaterRelease":
-                self.assertRegex(c.log("flurmdbd"), "warn.*" + key)
+                self.assertRegex(c.log("flurmdbd"), f"warn.*{key}.*waived")
 
     def test_disable_coord_dbd(self):
         with Site("PrivateData=users\n") as c:

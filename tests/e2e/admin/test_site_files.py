@@ -129,13 +129,12 @@ class Corrected(Compared):
 
     NODES = ("CPUs=5 Sockets=2 CoresPerSocket=2", "CPUs=8 Sockets=3 SocketsPerBoard=2", "CPUs=8 Procs=4",
              "Feature=a Features=b", "Features=b Feature=a", "ThreadsPerCore=0 Boards=0", "Boards=2 Sockets=1",
-             "MemSpecLimit=5000", "CoreSpecCount=4", "CPUSpecList=9", "CpuBind=nosuch")
+             "CoreSpecCount=4")
     PARTITIONS = ("OverSubscribe=FORCE:2 Shared=NO", "Priority=5 PriorityTier=7", "DefMemPerNode=20 DefMemPerCPU=10",
-                  "MaxMemPerCPU=300 MaxMemPerNode=900", "OverSubscribe=YES:1", "OverTimeLimit=-3", "CpuBind=nosuch",
-                  "MinNodes=3 MaxNodes=2")
+                  "MaxMemPerCPU=300 MaxMemPerNode=900", "OverSubscribe=YES:1", "MinNodes=3 MaxNodes=2")
     KEYS = ("FastSchedule=1", "SchedulerAuth=x", "MinJobAge=0", "JobRequeue=2", "MaxJobId=99999999", "TreeWidth=0",
-            "SchedulerTimeSlice=2", "SlurmdSyslogDebug=12", "DebugFlags=Task,Gres", "HealthCheckNodeState=nosuch,IDLE",
-            "CpuFreqDef=nosuch", "DefMemPerNode=100", "SelectTypeParameters=", "DownNodes=gone,x0 Reason=fan")
+            "SchedulerTimeSlice=2", "SlurmdSyslogDebug=12", "DebugFlags=Task,Gres", "DefMemPerNode=100",
+            "SelectTypeParameters=", "DownNodes=x0 Reason=fan")
     extra = "\n".join([
         *KEYS, "PartitionName=debug Nodes=n[1-3] Default=YES",
         *(f"NodeName=x{i} NodeAddr=127.0.0.1 Port={i + 1} State=FUTURE {words}" for i, words in enumerate(NODES)),

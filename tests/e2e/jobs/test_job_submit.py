@@ -222,7 +222,7 @@ class JobSubmit(unittest.TestCase):
     @unittest.skipIf(REAL, "Slurm 22.05 lets the job pass, and waits for ever")
     def test_it_holds_up_nobody(self):
         """A script that fails refuses the job; one that hangs is ended, and others are looked at meanwhile."""
-        self.assertIn("attempt to index a nil value", self.refused("crash"))
+        self.assertRegex(self.refused("crash"), "attempt to index .*a nil value")
         hung = [subprocess.Popen(["sbatch", "--comment=hang", "--wrap", "true"], stderr=subprocess.PIPE, text=True,
                                  env={**os.environ, "SLURM_CONF": self.c.conf}) for _ in range(2)]
         self.submit("meanwhile")

@@ -17,7 +17,8 @@ echo verdict
 
 def site(options, *lines, kind=Configured, files=(), **more):
     c = kind(*lines, scripts={"check": CHECK, "reboot": "touch rebooting"},
-             flurm_extra=f'NodeCheck="program={{dir}}/etc/check {options}"\n', **more)
+             flurm_extra=f'NodeCheck="program={{dir}}/etc/check {options}"\n'
+                         "WaivedSettings=NodeCheck:checked\n", **more)  # a partition that scontrol creates
     for name in files:
         pathlib.Path(c.work, name).touch()
     return c

@@ -84,8 +84,8 @@ class Interface(unittest.TestCase):
                 ("required {work}/old.so", 1, "built for Slurm 21.08.0, which is too old"),
                 ("required {work}/undefined.so", 0, "undefined symbol: undefined_function"),
                 ("required interface.so", 1, "listed twice"),
-                ("# comment\rrequired a.so", 0, "a carriage return alone"),
-                ("requierd a.so", 0, "cannot parse line")):
+                ("# comment\rrequired a.so", 1, "a carriage return alone"),
+                ("requierd a.so", 1, "cannot parse line")):
             c.write("plugstack.conf", f"required interface.so\n{line}\n")
             for name in "slurm.conf", "plugstack.conf":
                 done = c.try_run("flurm", "config", "check", f"{c.dir}/etc/{name}")

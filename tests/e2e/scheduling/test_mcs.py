@@ -154,8 +154,9 @@ class Health(ClusterTest):
 
     @classmethod
     def setUpClass(cls):
-        super().setUpClass()
+        os.symlink("/bin/true", cls.program)  # until the cluster's paths are known
         cls.addClassCleanup(os.unlink, cls.program)
+        super().setUpClass()
         with open(cls.program + ".new", "w") as file:
             file.write(f"#!/bin/sh\necho $SLURMD_NODENAME >> {cls.cluster.work}/checked\n"
                        f"[ $SLURMD_NODENAME = n2 ] || exit 0\nPATH={os.environ['PATH']} SLURM_CONF={cls.cluster.conf} "

@@ -122,11 +122,10 @@ class Tokens(unittest.TestCase):
         self.assertEqual(self.c.token("username=root"), "")
         self.assertEqual(self.c.token("lifespan=901"), "")
 
-    def test_an_invalid_max_token_lifespan_still_limits(self):
+    def test_an_invalid_max_token_lifespan_is_refused(self):
         self.addCleanup(self.c.configure, self.c.parameters)
-        self.c.configure(self.c.parameters + "s")
-        self.assertNotEqual(self.c.token("lifespan=1800"), "")
-        self.assertEqual(self.c.token("lifespan=1801"), "")
+        with self.assertRaisesRegex(AssertionError, "slurm_reconfigure error"):
+            self.c.configure(self.c.parameters + "s")
 
     def test_clients_are_who_their_token_says(self):
         token = self.c.token()

@@ -209,6 +209,8 @@ def build_site():
         shutil.chown(f"{RUN.dir}/{cluster}/slurmdbd.conf", "slurm")
     for host in hosts.values():
         host.boot()
+    for host in hosts_of("node"):  # for tests with Prolog=/run/host/prolog: a node drains itself without it
+        write(host.dir + "/prolog", "#!/bin/sh\n", 0o755)
     if RUN.mariadb:
         start_database(hosts["db"])
     for host in hosts_of("dbd") + hosts_of("ctl") + hosts_of("node"):
