@@ -54,11 +54,6 @@ Session::Answer Session::roll_usage(const rpc::Message& request) {
 }
 
 Session::Answer Session::reread_configuration(const rpc::Message& request) {
-  // The daemon rereads the file in the background, and can only log what it finds.
-  if (const Result<Settings::Values> good = common_.settings.reread(common_.conf_file); !good) {
-    log(Level::error, "dbd.reconfigure_failed", {{"error", good.error().text}});
-    return rc(Errc::error, good.error().text + "; the previous configuration remains in effect", request.type());
-  }
   common_.reread();
   return rc(Errc::success, "", request.type());
 }

@@ -2,6 +2,7 @@
 
 import contextlib
 import pathlib
+import re
 import unittest
 
 from harness.cluster import wait_for
@@ -91,7 +92,9 @@ class Unenforceable(unittest.TestCase):
             with self.subTest(line), self.added("slurmdbd.conf", line):
                 self.refused(message, "flurmdbd", "-T")
                 self.refused(message, "flurmdbd", "-D")
-                self.assertIn(message, self.c.try_run("sacctmgr", "reconfigure").stderr)  # its status is always 0
+                self.c.run("sacctmgr", "reconfigure")  # which ignores the response
+                wait_for(lambda: re.search("dbd.reconfigure_failed.*" + re.escape(message), self.c.log("slurmdbd")),
+                         30, "the refusal")
         wait_for(lambda: "rejected slurmdbd.conf" in self.c.try_run("flurm", "health").stdout, 30, "a health problem")
         self.c.run("flurmdbd", "-T")
         self.c.run("sacctmgr", "reconfigure")

@@ -187,8 +187,8 @@ class DropIn(unittest.TestCase):
     def configure(self, slurm="", dbd="", store="sqlite"):
         write(SITE + "/slurm.conf", SLURM_CONF.format(host=self.host) + slurm)
         write(SITE + "/slurmdbd.conf", SLURMDBD_CONF.format(store=store) + dbd)
-        shutil.chown(SITE + "/slurmdbd.conf", USER)
-        os.chmod(SITE + "/slurmdbd.conf", 0o600)
+        os.chown(SITE + "/slurmdbd.conf", 0, pwd.getpwnam(USER).pw_gid)
+        os.chmod(SITE + "/slurmdbd.conf", 0o640)
 
     def on_server(self, user):
         return f"StorageHost=127.0.0.1\nStoragePort={self.database.port}\nStorageUser={user}\nStoragePass={user}\n"

@@ -136,7 +136,7 @@ class NodeWorld : public testing::Test {
     char name[] = "/tmp/flurm_noded_XXXXXX";
     ASSERT_NE(mkdtemp(name), nullptr);
     dir_ = name;
-    ASSERT_EQ(chmod(name, 0777), 0);
+    ASSERT_EQ(chmod(name, 01777), 0);
     setup_.facts = {.node_name = "n1", .host_name = "host", .cluster_name = "test", .slurm_conf = dir_ + "/slurm.conf"};
     setup_.settings.spool_directory = dir_ + "/spool";
     setup_.settings.log_file = dir_ + "/log";
