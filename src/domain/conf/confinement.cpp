@@ -19,14 +19,12 @@ void check_confinement(const Config& config, const CgroupConf& cgroup, const Rep
   const auto needs = [&](std::string_view key, bool is_set, bool is_met, const std::string& what) {
     if (is_set && !is_met) report.warning(key, "has no effect without " + what);
   };
-  const auto confines = [&](std::string_view key, bool is_set, bool is_met) {
-    if (is_set && !is_met) report.critical(key, "is not enforced without TaskPlugin=task/cgroup", key);
-  };
   const std::string plugin = "TaskPlugin=task/cgroup", swap = "ConstrainSwapSpace=yes", ram = "ConstrainRAMSpace=yes";
-  confines("ConstrainCores", cgroup.constrain_cores, wanted.cores);
-  confines("ConstrainDevices", cgroup.constrain_devices, wanted.devices);
-  confines("ConstrainRAMSpace", cgroup.constrain_ram, wanted.memory);
-  confines("ConstrainSwapSpace", cgroup.constrain_swap, wanted.memory);
+  // Only warnings, because Slurm's own example files have these four without the plugin.
+  needs("ConstrainCores", cgroup.constrain_cores, wanted.cores, plugin);
+  needs("ConstrainDevices", cgroup.constrain_devices, wanted.devices, plugin);
+  needs("ConstrainRAMSpace", cgroup.constrain_ram, wanted.memory, plugin);
+  needs("ConstrainSwapSpace", cgroup.constrain_swap, wanted.memory, plugin);
   needs("AllowedRAMSpace", cgroup.allowed_ram_percent != 100, cgroup.constrain_ram, ram);
   needs("AllowedSwapSpace", cgroup.allowed_swap_percent != 0, cgroup.constrain_swap, swap);
   needs("MaxRAMPercent", cgroup.max_ram_percent_of_node != 100, cgroup.constrain_ram || cgroup.constrain_swap, ram);

@@ -41,7 +41,7 @@ void add_file(Paths& paths, const char* name, const std::string& path, Configure
 
 void add_files(Paths& paths, const std::string& conf_file, std::initializer_list<const char*> beside) {
   const std::filesystem::path file = absolute_path(conf_file);
-  add_file(paths, "slurm.conf", file, not_writable);
+  add_file(paths, "slurm.conf", file, not_writable_if_exists);
   for (const char* name : beside) add_file(paths, name, file.parent_path() / name, not_writable_if_exists);
 }
 

@@ -193,7 +193,6 @@ class Running(unittest.TestCase):
         etc = cluster.dir + "/etc/"
         write(etc + "cgroup.conf", "include more.conf\nConstrainCores=yes\n")
         write(etc + "more.conf", "ConstrainRAMSpace=yes")
-        write(etc + "flurm.extra", "WaivedSettings=ConstrainCores,ConstrainRAMSpace\n")
         write(etc + "topology.conf", f"Include {etc}racks/all\n")
         write(etc + "racks/all", "SwitchName=rack Nodes=n[1-2]\n")
         with cluster as c:

@@ -213,10 +213,9 @@ class Failures(CgroupTest):
         self.assertIn("CgroupPlugin: is disabled, so the limits", self.c.log("flurmctld"))
 
     def test_config_check_names_limits_without_their_plugin(self):
-        with self.assertRaises(AssertionError):
-            self.configure("ConstrainCores=yes AllowedSwapSpace=5", "TaskPlugin=task/affinity")
-        report = self.c.try_run(self.c.bin + "/flurm", "config", "check", self.c.conf).stdout
-        self.assertIn("error: ConstrainCores: is not enforced without TaskPlugin=task/cgroup", report)
+        self.configure("ConstrainCores=yes AllowedSwapSpace=5", "TaskPlugin=task/affinity")
+        report = self.c.run(self.c.bin + "/flurm", "config", "check", self.c.conf)
+        self.assertIn("ConstrainCores: has no effect without TaskPlugin=task/cgroup", report)
         self.assertIn("AllowedSwapSpace: has no effect without ConstrainSwapSpace=yes", report)
 
 
