@@ -22,7 +22,8 @@ class Stalls(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.c = cls.enterClassContext(Configured("KillWait=2", cpus=8, flurm_extra=(
-            'RetryDefault="partition=reported mode=report --stall-timeout=0:01"\n')))
+            'RetryDefault="partition=reported mode=report --stall-timeout=0:01"\n'
+            "WaivedSettings=RetryDefault:reported\n")))  # a partition that scontrol creates
         cls.c.run("scontrol", "create", "PartitionName=reported", "Nodes=ALL")
 
     def outlast_a_stall(self):
