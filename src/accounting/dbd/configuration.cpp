@@ -1,14 +1,19 @@
 // dbd/configuration.cpp — see the header.
 #include "dbd/configuration.hpp"
 
+#include <unistd.h>
+
 #include <filesystem>
 #include <fstream>
 
 #include "base/log.hpp"
 #include "conf/options.hpp"
+#include "daemon/log_dir.hpp"
+#include "daemon/port.hpp"
 #include "exec/program.hpp"
 #include "path_check/settings.hpp"
 #include "wire/msg/persist.hpp"
+#include "wire/unsafe_settings.hpp"
 
 namespace flurm::dbd {
 
@@ -40,6 +45,7 @@ conf::IncludeText includes_beside(const std::string& path) {
 Result<conf::SlurmdbdConf> parse_file(const std::string& path, std::vector<conf::Diagnostic>& diagnostics) {
   FLURM_TRY(const std::string text, read_file(path));
   auto conf = conf::parse_slurmdbd_conf(text, path, includes_beside(path), diagnostics);
+  conf::apply_waivers(daemon::read_exemptions(path), diagnostics);
   log_diagnostics(diagnostics);
   return conf;
 }
@@ -60,17 +66,43 @@ Result<conf::SlurmdbdConf> load_configuration(const std::string& path) {
 Result<Settings::Values> load_settings(const std::string& path) {
   std::vector<conf::Diagnostic> diagnostics;
   FLURM_TRY(conf::SlurmdbdConf conf, parse_file(path, diagnostics));
+  FLURM_TRY_VOID(conf::check_enforceable(diagnostics));
   FLURM_TRY(PurgeRules purge, PurgeRules::of(conf));
   std::vector<conf::Diagnostic> reported;
   const conf::Lines read = conf::read_lines(read_file(path).value_or(""), path, includes_beside(path), reported);
   auto paths = path_check::paths_of_accounting(conf, path, read.lines);
-  return Settings::Values{std::move(conf), std::move(purge), std::move(diagnostics), std::move(paths)};
+  return Settings::Values{std::move(conf), std::move(purge), std::move(diagnostics), std::move(paths),
+                          daemon::read_exemptions(path)};
 }
 
-void check_permissions(Settings::Values& values) {
-  const std::vector<path_check::Finding> findings = path_check::check_paths(values.paths, auth::this_user());
-  path_check::log_findings(findings);
-  values.unsafe_keys = path_check::keys_of(findings);
+Result<void> check_permissions(const Settings::Values& values, const auth::User& slurm_user) {
+  return path_check::require_safe_paths(values.paths, path_check::trusted_accounts(slurm_user, values.exemptions));
+}
+
+Result<Settings::Values> Settings::reread(const std::string& path) const {
+  Result<Values> read = load_settings(path);
+  std::vector<std::string> keys;
+  // The name service may hang, so it is asked only if a path needs a trusted group or user.
+  if (read && !path_check::require_safe_paths(read->paths, {.uid = geteuid(), .gids = {0}})) {
+    const std::vector<path_check::Finding> findings =
+        path_check::check_paths(read->paths, path_check::trusted_accounts(auth::this_user(), read->exemptions));
+    path_check::log_findings(findings);
+    keys = path_check::keys_of(findings);
+    if (!findings.empty())
+      read = fail(Errc::eperm, "{}: {}", findings.front().key, path_check::advice_for(findings.front()));
+  }
+  if (!read && keys.empty()) keys.emplace_back(wire::kRejectedConfiguration);
+  const std::lock_guard lock(mutex_);
+  unsafe_keys_ = std::move(keys);
+  return read;
+}
+
+Result<void> check_host(const conf::SlurmdbdConf& conf) {
+  if (!conf.storage_type.ends_with("/sqlite") || daemon::is_this_host(conf.dbd_host)) return {};
+  return fail(Errc::einval,
+              "DbdHost={} is not this host, which would have an SQLite database of its own; start flurmdbd there, or "
+              "correct DbdHost",
+              conf.dbd_host);
 }
 
 std::uint16_t connection_flags(const conf::SlurmdbdConf& conf) {

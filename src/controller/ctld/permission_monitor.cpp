@@ -63,8 +63,9 @@ void PermissionMonitor::check_own_paths() {
   const Controller& c = core_.controller();
   checked_config_ = c.config;
   reconfigured_at_ = io::now();
-  own_.start([paths = path_check::paths_of_controller(*c.config, c.config_file, c.web)] {
-    return path_check::check_paths(paths, auth::this_user());
+  own_.start([config = c.config, file = c.config_file, web = c.web, exemptions = c.exemptions] {
+    return path_check::check_paths(path_check::paths_of_controller(*config, file, web),
+                                   path_check::trusted_accounts(auth::this_user(), exemptions));
   });
 }
 
@@ -150,7 +151,9 @@ void PermissionMonitor::publish() {
   }
   std::set<std::string> texts(node_problems_.begin(), node_problems_.end());
   for (const std::string& key : own_.keys()) texts.insert(unsafe_key_text(key, "flurmctld"));
-  for (const std::string& key : accounting_keys_) texts.insert(unsafe_key_text(key, "flurmdbd"));
+  for (const std::string& key : accounting_keys_)
+    texts.insert(key == wire::kRejectedConfiguration ? "flurmdbd has rejected slurmdbd.conf (see its log)"
+                                                     : unsafe_key_text(key, "flurmdbd"));
   std::erase_if(published_, [&](const auto& entry) { return !texts.contains(entry.first); });
   for (const std::string& text : texts) published_[text].set({text});
 }

@@ -20,6 +20,7 @@ void check_confinement(const Config& config, const CgroupConf& cgroup, const Rep
     if (is_set && !is_met) report.warning(key, "has no effect without " + what);
   };
   const std::string plugin = "TaskPlugin=task/cgroup", swap = "ConstrainSwapSpace=yes", ram = "ConstrainRAMSpace=yes";
+  // Only warnings, because Slurm's own example files have these four without the plugin.
   needs("ConstrainCores", cgroup.constrain_cores, wanted.cores, plugin);
   needs("ConstrainDevices", cgroup.constrain_devices, wanted.devices, plugin);
   needs("ConstrainRAMSpace", cgroup.constrain_ram, wanted.memory, plugin);
@@ -37,7 +38,7 @@ void check_confinement(const Config& config, const CgroupConf& cgroup, const Rep
   if (cgroup.plugin != "disabled") return;
   needs("jobacct_gather/cgroup", wanted.accounting, false, "cgroups (CgroupPlugin=disabled)");
   if (wanted.has_limits())
-    report.warning("CgroupPlugin", "is disabled, but limits are configured: each launch will fail and drain its node");
+    report.critical("CgroupPlugin", "is disabled, so the limits in cgroup.conf cannot be enforced");
 }
 
 }  // namespace flurm::conf

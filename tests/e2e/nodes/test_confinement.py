@@ -208,8 +208,9 @@ class Failures(CgroupTest):
         self.assertFalse(Path(self.c.work, "ran").exists())
 
     def test_limits_with_cgroups_disabled(self):
-        self.configure(RAM + "CgroupPlugin=disabled")
-        self.assert_drained("CgroupPlugin=disabled")
+        with self.assertRaises(AssertionError):
+            self.configure(RAM + "CgroupPlugin=disabled")
+        self.assertIn("CgroupPlugin: is disabled, so the limits", self.c.log("flurmctld"))
 
     def test_config_check_names_limits_without_their_plugin(self):
         self.configure("ConstrainCores=yes AllowedSwapSpace=5", "TaskPlugin=task/affinity")

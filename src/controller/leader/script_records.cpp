@@ -1,6 +1,6 @@
-// handlers/submit/script_records.cpp — see script_records.hpp.
+// leader/script_records.cpp — see script_records.hpp.
 // Source: slurm 26.05 src/lua/slurm_lua.c slurm_lua_job_record_field().
-#include "handlers/submit/script_records.hpp"
+#include "leader/script_records.hpp"
 
 #include "io/clock.hpp"
 #include "model/client_rules.hpp"
@@ -25,6 +25,7 @@ void add_script_record(jobsubmit::JobRecords& records, const state::ClusterState
     details.total_nodes = static_cast<std::uint32_t>(job.allocation->shares.size());
     info.num_cpus = request.min_cpus;
   }
+  if (job.allocation && job.state.completing()) info.nodes = job.allocation->nodes;  // clients see what is left of it
   info.time_limit = job.time_limit;
   info.max_cpus = request.max_cpus;
   info.num_nodes = request.min_nodes;
