@@ -6,6 +6,8 @@
 #include "base/debug_flags.hpp"
 #include "conf/lines.hpp"
 #include "config_loader/files.hpp"
+#include "ctld/data_directory.hpp"
+#include "ctld/rate_limited_calls.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/communication.hpp"
 #include "exec/plugstack.hpp"
@@ -23,8 +25,6 @@
 #include "leader/books_loader.hpp"
 #include "replica/shared_options.hpp"
 #include "replicated_log/directory.hpp"
-#include "replicated_log/recovery.hpp"
-#include "replicated_log/shared_directory.hpp"
 #include "translate/configure.hpp"
 #include "translate/partition_qos.hpp"
 #include "transport/bytes.hpp"
@@ -48,19 +48,6 @@ daemon::AuthenticationSettings authentication_of(const Setup& setup) {
           .conf_file = setup.config_file,
           .slurm_user = setup.slurm_user,
           .node_user = setup.node_user};
-}
-
-void keep_changes_of_scontrol(state::Configure& command, const state::ClusterState& current) {
-  keep_partitions(command, conf::kKeepPartInfo | conf::kKeepPowerSaveSettings, current);
-  command.settings.priority.damping = current.settings.priority.damping;
-  for (model::NodeConfig& config : command.nodes) {
-    const model::Node* node = current.node(config.name);
-    if (!node) continue;
-    const model::NodeConfig of_file = std::exchange(config, node->config);
-    if (!node->has(model::node_flag::cloud)) continue;
-    config.address = of_file.address;  // to which it returns when it powers down
-    config.hostname = of_file.hostname;
-  }
 }
 
 }  // namespace
@@ -187,36 +174,6 @@ replog::RaftOptions Core::raft_options() {
   return raft;
 }
 
-Result<void> Core::compare_with_shared() {
-  const std::string &directory = flurm_conf_.ra_data_dir, &shared = controller_.config->state_save_location;
-  const auto cluster = replog::compare_with_shared(directory, shared_options(shared, directory, membership_));
-  if (!cluster && cluster.error().code == Errc::outdated && membership_.members.size() > 1) {
-    doubt_ = cluster.error().text;
-    return {};
-  }
-  if (!cluster) return fail(with_advice(cluster.error()));
-  if (!*cluster || replog::directory_owner(directory)) return {};
-  const std::string found = fmt::format("{} is empty, but StateSaveLocation {} belongs to cluster {}. Correct RaDataDir, "
-                                        "or restore a backup. To discard all jobs, start flurmctld once with -c",
-                                        directory, shared, (*cluster)->text());
-  if (membership_.members.size() == 1) return fail(Errc::einval, "refusing to start a new cluster: {}", found);
-  doubt_ = found + " on every controller";
-  return {};
-}
-
-/// A controller that was down during a restore joins the restored cluster. If its log is open, it does so at its next start.
-bool Core::leave_foreign_log(Error why, bool is_restored) {
-  if (is_restored && log_->position().stored == 0) {
-    if (const Result<std::string> kept = replog::begin_anew(flurm_conf_.ra_data_dir); kept) {
-      log(Level::warn, "cluster.joins_restored", {{"old_files", *kept}});
-      return true;
-    }
-  }
-  membership_tracker_->stop();
-  end(fail(with_advice(std::move(why))));
-  return false;
-}
-
 /// The controller link, whose members are known to each other by the ids that their logs have.
 Result<void> Core::open_link() {
   if (membership_.members.size() % 2 == 0 && membership_.members.size() > 2)
@@ -239,7 +196,9 @@ Result<void> Core::open_link() {
 }
 
 Result<void> Core::open(bool reads_shared) {
-  if (reads_shared) FLURM_TRY_VOID(compare_with_shared());
+  if (reads_shared) {
+    FLURM_TRY(doubt_, check_data_directory(flurm_conf_.ra_data_dir, controller_.config->state_save_location, membership_));
+  }
   if (Result<void> linked = open_link(); !linked) return linked;
   log_ = replog::make_raft_log(loop_, replica_, raft_options());
   membership_tracker_.emplace(loop_, *link_, *log_, membership_.members);
@@ -280,13 +239,8 @@ Result<void> Core::open(bool reads_shared) {
   return {};
 }
 
-/// Where others have the log, too, a damaged one is no loss.
 Error Core::with_advice(Error error) const {
-  if (error.code == Errc::corrupt && membership_.members.size() > 1)
-    error.text +=
-        fmt::format("; run \"flurm cluster rebuild {}\" and restart this controller to copy the state from the leader",
-                    flurm_conf_.ra_data_dir);
-  return error;
+  return with_rebuild_advice(std::move(error), flurm_conf_.ra_data_dir, membership_);
 }
 
 io::Task<Result<void>> Core::start() {
@@ -314,7 +268,7 @@ io::Task<Result<void>> Core::start() {
     const std::uint32_t uid = request.identity.uid;
     const bool is_daemon = controller_.is_slurm_user(uid) || uid == controller_.build_facts.slurmd_user_id;
     if (controller_.config->slurmctld_params.rl_enable && !is_daemon)
-      return answer_within_rate_limit(Call(std::move(request)));
+      return answer_within_rate_limit(rate_limiter_, controller_, router_, Call(std::move(request)));
     return router_.answer(Call(std::move(request)));
   });
   if (!listening) co_return std::unexpected(listening.error());
@@ -420,8 +374,13 @@ void Core::follow_members() {
       if (member.id != link_->self()) others.push_back(member.id);
     state_hash_check_->set_others(std::move(others));
   });
-  membership_tracker_->on_foreign_log(
-      [this](Error why, bool is_restored) { return leave_foreign_log(std::move(why), is_restored); });
+  membership_tracker_->on_foreign_log([this](Error why, bool is_restored) {
+    // If its log is open, it leaves that at its next start.
+    if (is_restored && log_->position().stored == 0 && leave_log_before_restore(flurm_conf_.ra_data_dir)) return true;
+    membership_tracker_->stop();
+    end(fail(with_advice(std::move(why))));
+    return false;
+  });
   membership_tracker_->on_removed([this] { io::spawn(stop()); });
   tie_breaker_ = std::make_shared<TieBreaker>(
       loop_, *link_, *log_,
@@ -659,29 +618,6 @@ rpc::ServerOptions Core::server_options() {
     options.api = {};
   }
   return options;
-}
-
-/// Clients before 23.02 do not know the code for backing off. They are delayed instead, and their completions are never
-/// rejected, because they would not send them again.
-io::Task<Answer> Core::answer_within_rate_limit(Call call) {
-  using enum wire::MsgType;
-  const bool backs_off = call.version >= wire::v23_02;
-  const std::uint64_t delay_max_ms = backs_off ? 0 : controller_.config->msg_timeout * 1000ULL / 2;
-  const auto verdict =
-      rate_limiter_.take(controller_.config->slurmctld_params, call.uid, io::monotonic_ms(), delay_max_ms);
-  if (verdict.is_table_full) log(Level::warn, "rpc.rate_limit_table_full", {{"uid", call.uid}});
-  if (verdict.should_log)
-    log(Level::info, "rpc.rate_limited",
-        {{"uid", call.uid}, {"type", wire::msg_type_name(call.type)}, {"peer", call.peer}});
-  const bool is_completion = call.type == REQUEST_COMPLETE_JOB_ALLOCATION || call.type == REQUEST_STEP_COMPLETE;
-  if (!verdict.delay_ms && (backs_off || !is_completion))
-    co_return rc_answer(call, backs_off ? Errc::rate_limited : Errc::eagain);
-  if (verdict.delay_ms.value_or(0) != 0) {
-    auto pause = io::sleep(loop_, *verdict.delay_ms);
-    co_await pause;
-  }
-  auto answering = router_.answer(std::move(call));
-  co_return co_await answering;
 }
 
 void Core::configure_lookups() {

@@ -135,8 +135,6 @@ class Core final : private ControllerProcess {
 
   bool alone() const { return membership_tracker_->is_alone(); }
   replog::RaftOptions raft_options();
-  Result<void> compare_with_shared();
-  bool leave_foreign_log(Error why, bool is_restored);
   Result<void> open_link();
   Error with_advice(Error error) const;
   io::Task<> configure_again();
@@ -155,7 +153,6 @@ class Core final : private ControllerProcess {
   io::Task<> finish_requests(std::uint64_t patience_ms);
   void end(Result<void> result);
   rpc::ServerOptions server_options();
-  io::Task<Answer> answer_within_rate_limit(Call call);
   void configure_lookups();
   /// Waits briefly. If a key's file system hangs, the previous keys stay until it responds.
   io::Task<> reread_keys();

@@ -2,6 +2,7 @@
 #include "translate/configure.hpp"
 
 #include <algorithm>
+#include <utility>
 #include <charconv>
 #include <map>
 #include <set>
@@ -355,6 +356,19 @@ void keep_partitions(state::Configure& command, std::uint16_t reconfig_flags, co
 std::uint32_t max_dbd_msgs(const conf::Config& config) {
   if (config.max_dbd_msgs != 0) return config.max_dbd_msgs;
   return std::max<std::uint32_t>(10000, config.max_job_cnt * 2 + static_cast<std::uint32_t>(config.nodes.size()) * 4);
+}
+
+void keep_changes_of_scontrol(state::Configure& command, const state::ClusterState& current) {
+  keep_partitions(command, conf::kKeepPartInfo | conf::kKeepPowerSaveSettings, current);
+  command.settings.priority.damping = current.settings.priority.damping;
+  for (model::NodeConfig& config : command.nodes) {
+    const model::Node* node = current.node(config.name);
+    if (!node) continue;
+    const model::NodeConfig of_file = std::exchange(config, node->config);
+    if (!node->has(model::node_flag::cloud)) continue;
+    config.address = of_file.address;  // to which it returns when it powers down
+    config.hostname = of_file.hostname;
+  }
 }
 
 }  // namespace flurm::ctld

@@ -20,5 +20,7 @@ std::uint32_t configuration_digest(const state::Configure& command, std::uint16_
 /// read again; with KeepPartInfo, partitions that are not in the file too.
 /// Source: slurm 22.05 src/slurmctld/read_config.c _restore_part_state().
 void keep_partitions(state::Configure& command, std::uint16_t reconfig_flags, const state::ClusterState& state);
+/// Everything that scontrol has changed stays as it is in `current`.
+void keep_changes_of_scontrol(state::Configure& command, const state::ClusterState& current);
 
 }  // namespace flurm::ctld
