@@ -132,7 +132,7 @@ def with_the_examples_names():
     with tempfile.NamedTemporaryFile("w") as users:
         with open("/etc/passwd") as file:
             # The UIDs of the stored pending jobs.
-            users.write("".join(f"fixuser:x:{uid}:{uid}::/tmp:/bin/sh\n" for uid in (1006, 1001)) + file.read())
+            users.write("".join(f"fixuser:x:{uid}:{uid}::/tmp:/bin/sh\n" for uid in (1006, 1005, 1001)) + file.read())
         users.flush()
         os.chmod(users.name, 0o644)
         subprocess.run(["mount", "--bind", users.name, "/etc/passwd"], check=True)
