@@ -92,7 +92,8 @@ io::Task<> Client::look() {
   wire::JobInfoRequest request;
   auto asking = timed(requester_.request(MsgType::REQUEST_JOB_INFO, request));
   const Result<rpc::Response> answer = co_await asking;
-  if (!answer || !answer->is<wire::JobInfoArray>()) co_return;
+  // In a federation, a job may have gone to another cluster.
+  if (!answer || !answer->is<wire::JobInfoArray>() || !cluster_choices_.empty()) co_return;
   ++promises_.reads;
   std::set<std::uint32_t> seen;
   for (const wire::JobInfo& job : answer->as<wire::JobInfoArray>().job_array) seen.insert(job.step_id.job_id.v);

@@ -72,7 +72,13 @@ std::string DataLoss::hit_controller(Controller& victim) {
 std::string DataLoss::hit_node(Node& node) {
   if (imaged_at_ == 0) return {};
   const std::uint64_t dice = World::the().random().between(0, 2);
-  if (dice == 2 && node.has_jobs()) return {};  // they would be another cluster's
+  // It can serve another cluster only while this one does without it. Jobs would be that cluster's.
+  const auto is_missed = [&](const std::unique_ptr<Controller>& controller) {
+    if (!is_identified(controller)) return false;
+    const model::Node* known = controller->core().replica().snapshot()->node(node.name());
+    return known && known->base == model::NodeBase::down;
+  };
+  if (dice == 2 && (node.has_jobs() || node.running() || !std::ranges::all_of(founders_, is_missed))) return {};
   node.set_stamp(dice == 0 ? "" : dice == 1 ? stamps_.at(&node) : "flurm-cluster 1 1 999999 9999999999");
   return fmt::format("the stamp of {} is {}", node.name(),
                      dice == 0   ? "lost"

@@ -13,8 +13,8 @@ std::optional<Identity> Identity::parse(std::string_view text) {
   constexpr std::size_t kDigits = 16;
   if (text.size() != 2 * kDigits + 1) return std::nullopt;
   Identity identity;
-  std::from_chars(text.data(), text.data() + kDigits, identity.id, 16);
-  std::from_chars(text.data() + kDigits + 1, text.data() + text.size(), identity.origin, 16);
+  std::from_chars(text.begin(), text.begin() + kDigits, identity.id, 16);
+  std::from_chars(text.begin() + kDigits + 1, text.end(), identity.origin, 16);
   return identity.text() == text ? std::optional(identity) : std::nullopt;
 }
 

@@ -89,7 +89,7 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   Result<void> go_alone(std::uint64_t since) override;
   void propose(std::vector<std::string> entries, Done done) override;
   void tell_committed(std::uint64_t member) override;
-  bool leads() const override { return leads_; }
+  bool leads() const override { return leads_ && !(takeover_ && runs() && takeover_->may_be_superseded(core())); }
   std::uint64_t leader() const override { return runs() ? core().leader() : 0; }
   Position position() const override {
     return {member_ ? core().term() : 0, proposed_.index,  applied_.index,   snapshot_,
@@ -496,7 +496,7 @@ void RaftLog::take_over(wal::WholeLog others, raft::Term term) {
   if (taken) {
     takeover_->keep_term(term);
     log(Level::warn, "cluster.took_over", {{"copy", options_.shared.path + "/" + options_.shared.other_copy}});
-  } else if (taken.error().code == Errc::einval) {
+  } else if (taken.error().code != Errc::corrupt) {
     log(Level::error, "cluster.takeover_failed", {{"error", taken.error().text}});
   } else {
     end_with(taken.error());

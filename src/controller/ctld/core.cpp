@@ -457,8 +457,7 @@ void Core::look_ready() {
 /// What only the leader does.
 io::Task<> Core::lead() {
   const std::uint64_t epoch = leadership_epoch_;
-  constexpr std::int64_t kColdStartS = 60;
-  const bool starts_cold = !server_ || availability_->outage_s() > kColdStartS;
+  const bool starts_cold = !server_ || std::chrono::seconds(availability_->outage_s()) > std::chrono::minutes(1);
   leader_.elected(availability_->outage_s());
   // A controller of the first release takes a log that does not say so for one in an earlier format.
   if (replica_.snapshot()->sequence == 0) {
@@ -467,7 +466,8 @@ io::Task<> Core::lead() {
     if (epoch != leadership_epoch_ || stopping_) co_return;
   }
   // A new cluster needs its identity before the first node registers.
-  if (replica_.snapshot()->settings.cluster_name.empty()) {
+  const bool is_new = replica_.snapshot()->settings.cluster_name.empty();
+  if (is_new) {
     auto raising = formats_->raise();
     (void)co_await raising;
   }
@@ -486,7 +486,7 @@ io::Task<> Core::lead() {
   if (epoch != leadership_epoch_ || stopping_) co_return;
   // What slurm.conf said when this process started goes in once; later changes come by `scontrol reconfigure`.
   while (!configured_) {
-    auto configuring = propose_configuration(true, audit_of_start());
+    auto configuring = propose_configuration(true, is_new ? nullptr : audit_of_start());
     const Result<void> done = co_await configuring;
     if (epoch != leadership_epoch_ || stopping_) co_return;
     configured_ = done.has_value();

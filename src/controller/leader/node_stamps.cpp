@@ -18,6 +18,15 @@ constexpr std::size_t kSurveyWidth = 32;
 constexpr const char* kForeignJobs =
     "Runs jobs that this cluster did not start; 'flurm cluster accept-state' terminates them";
 
+/// An admission ends with the term, and with the node's daemon: the next one may have served another cluster.
+std::uint64_t admission(std::uint64_t term, const state::ClusterState& state, model::NodeId id) {
+  const model::Node* node = state.node(id);
+  return node ? term ^ static_cast<std::uint64_t>(node->daemon_start_time.v) : term;
+}
+
+/// Its prefix and the cluster's ID.
+std::string_view issuer_of(std::string_view stamp) { return stamp.substr(0, stamp.find(' ', stamp.find(' ') + 1)); }
+
 io::Task<> drain_foreign_node(ControllerContext& context, std::string name) {
   const auto state = context.replica.snapshot();
   const model::Node* node = state->node(name);
@@ -61,7 +70,7 @@ std::uint64_t NodeStamps::term() const {
 bool NodeStamps::needs_check(model::NodeId id) const {
   if (term() == 0) return false;
   const auto found = known_.find(id);
-  return found == known_.end() || found->second.term != term();
+  return found == known_.end() || found->second.term != admission(term(), *context_.replica.snapshot(), id);
 }
 
 io::Task<Result<void>> NodeStamps::check(model::NodeId id) { return exchange(id, ""); }
@@ -111,7 +120,7 @@ io::Task<> NodeStamps::take_part_in(std::shared_ptr<Survey> survey) {
 io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) {
   const auto node = context_.replica.snapshot()->nodes.get(id);
   if (!node) co_return fail(Errc::invalid_node_name);
-  const std::uint64_t asked_in = term();
+  const std::uint64_t asked_in = admission(term(), *context_.replica.snapshot(), id);
   auto sending = send_(*node, known_[id].stamp + "\n" + next);
   const Result<rpc::Response> response = co_await sending;
   if (!response) co_return fail(response.error());
@@ -126,6 +135,12 @@ io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) 
     if (!admitted) co_return admitted;
     known_[id].is_due |= !next.empty() && stamp != next;  // another controller has stamped it meanwhile
     known_[id].stamp = stamp;
+    // With another cluster's stamp, the node's first job would look like that cluster's.
+    std::string own = stamp_of(*context_.replica.snapshot());
+    if (next.empty() && !stamp.empty() && !own.empty() && issuer_of(stamp) != issuer_of(own)) {
+      auto stamping = exchange(id, std::move(own));
+      co_return co_await stamping;
+    }
   } else {
     known_[id].renew_at_ms = io::monotonic_ms() + kWithoutStampsMs;
   }
@@ -135,7 +150,7 @@ io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) 
 
 void NodeStamps::renew(model::NodeId id) {
   const auto found = known_.find(id);
-  if (found == known_.end() || found->second.term != term()) return;
+  if (found == known_.end() || needs_check(id)) return;
   found->second.is_due = true;
   if (!std::exchange(found->second.is_renewing, true)) io::spawn(keep_renewing(id));
 }
@@ -151,7 +166,7 @@ io::Task<> NodeStamps::keep_renewing(model::NodeId id) {
     known.renew_at_ms = io::monotonic_ms() + kRenewalMs;
     const auto state = context_.replica.snapshot();
     const model::Node* node = state->node(id);
-    if (!node || runs_slurmd(*node) || known.term != term() || state->lineage.is_contradicted()) break;
+    if (!node || runs_slurmd(*node) || needs_check(id) || state->lineage.is_contradicted()) break;
     auto exchanging = exchange(id, stamp_of(*state));
     (void)co_await exchanging;  // the next order tries again
   }

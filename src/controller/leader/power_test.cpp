@@ -222,6 +222,7 @@ TEST_F(Power, turned_off_it_leaves_no_job_waiting) {
 
 TEST_F(Power, nothing_of_it_enters_an_older_format) {
   World old;
+  old.go_back_to_format(state::kOldestFormat);
   old.run(state::decode(state::encode({.now = now, .command = file}, old.state.format))->command);
   EXPECT_TRUE(plan_power(old.state, {}, {.now = now + 1000}).empty());
   EXPECT_EQ(old.run(state::UpdateNodes{.nodes = {0}, .state = node_flag::power_down}).code, Errc::invalid_node_state);

@@ -46,6 +46,9 @@ io::Task<Result<state::Reply>> reply_to(io::Task<Result<Replica::Committed>> com
   co_return std::move(committed->reply);
 }
 
+/// The other controller of a pair can take over from the only voter.
+bool may_be_replaced(const replog::Log& log) { return !log.leads() && log.members().size() > 1; }
+
 }  // namespace
 
 /// One count of who confirms.
@@ -186,7 +189,7 @@ io::Task<bool> LeaderProxy::wait_at_fence(io::Deadline deadline, io::Event done)
 }
 
 io::Task<Result<void>> LeaderProxy::fence(io::Deadline deadline) {
-  if (others_.empty()) co_return Result<void>{};
+  if (others_.empty() && !may_be_replaced(log_)) co_return Result<void>{};
   auto waiting = wait_at_fence(deadline, io::Event(loop_));
   const bool has_passed = co_await waiting;
   if (stopping_) co_return fail(Errc::closed, "the controller is stopping");
@@ -195,7 +198,7 @@ io::Task<Result<void>> LeaderProxy::fence(io::Deadline deadline) {
 }
 
 io::Task<LeaderProxy::Barrier> LeaderProxy::admit(Access access) {
-  if (others_.empty()) co_return Barrier::current;
+  if (others_.empty() && !may_be_replaced(log_)) co_return Barrier::current;
   for (const io::Deadline deadline = io::Deadline::in_ms(options_.patience_ms);;) {
     if (is_withdrawn() || stopping_) co_return Barrier::withdrawn;
     // A leader that has appeared since may have a quorum, even with this controller in it.

@@ -60,7 +60,7 @@ class RefusedRecords(unittest.TestCase):
 class PathWithBlanks(unittest.TestCase):
     def test_the_whole_path_counts_but_an_earlier_database_is_kept(self):
         c = Accounted(1, ours=True)
-        whole, cut = c.work + "/our own books", c.work + "/our"
+        whole, cut = c.folder + "/our own books", c.folder + "/our"
         c.dbd_extra = f'StorageLoc="{whole}"\n'
         with c:
             c.sacctmgr("add", "account", "science")

@@ -122,6 +122,7 @@ class Backup(unittest.TestCase):
         self.c.down()
         for name in ("ctl1", "ctl2", "ctl3"):
             shutil.rmtree(f"{self.c.dir}/state/{name}")
+        before = sorted(os.listdir(self.c.dir + "/state"))
         cases = {"cut": good[:-1], "half": good[: len(good) // 2], "longer": good + b"x", "empty": b""}
         for at in (3, 20, 90, len(good) // 2, len(good) - 1):
             cases[f"byte {at}"] = good[:at] + bytes([good[at] ^ 1]) + good[at + 1:]
@@ -131,7 +132,7 @@ class Backup(unittest.TestCase):
             told = self.c.refused(self.c.bin + "/flurm", "backup", "verify", self.file)
             self.assertIn(self.file, told, what)
             self.c.flurm_refused("backup", "restore", self.file)
-            self.assertEqual(os.listdir(self.c.dir + "/state"), [], what)
+            self.assertEqual(sorted(os.listdir(self.c.dir + "/state")), before, what)
 
 
 if __name__ == "__main__":

@@ -75,7 +75,7 @@ class Top(unittest.TestCase):
         c.submit("-H", "-Jafter")
         top.see("held until")
         kill_leader(c)
-        top.see("no leader is elected")
+        top.see("there is no quorum")
 
     @unittest.skipUnless(os.geteuid() == 0, "needs other users")
     def test_private_data(self):

@@ -6,6 +6,7 @@ import re
 import shutil
 import signal
 import subprocess
+import time
 import unittest
 
 from harness.administered import Administered
@@ -148,6 +149,22 @@ class FlurmsNodes(SingleController, unittest.TestCase):
         self.crash()
         trial()
         self.check_nothing_is_lost()
+
+    def test_an_idle_node_returns_from_another_cluster(self):
+        site = self.site
+        site.wait_end(site.submit("-wn1"))
+        stamp = pathlib.Path(site.dir, "spool/n1/cluster_stamp")
+        wait_for(stamp.exists, 20, "a stamp")
+        started = site.node("n1")["SlurmdStartTime"]
+        site.stop("n1")
+        stamp.write_text(foreign := "flurm-cluster 1 1 999999 9999999999")
+        time.sleep(1)  # start times have whole seconds
+        site.start("n1")
+        wait_for(lambda: site.node("n1")["SlurmdStartTime"] != started, 20, "the registration")
+        job = site.submit("-wn1", "--wrap", "sleep 3")
+        self.assertEqual(site.wait_end(job)["JobState"], "COMPLETED")
+        self.assertNotEqual(stamp.read_text(), foreign)
+        self.assertNotIn("DRAIN", site.node("n1")["State"])
 
 
 class SlurmsNodes(SingleController, unittest.TestCase):

@@ -124,10 +124,15 @@ class Members(unittest.TestCase):
             kill(self.cluster.pid(name))
             shutil.rmtree(f"{self.cluster.dir}/state/{name}")
 
+    def clear_all(self, names):
+        """With StateSaveLocation, so that a new cluster can start."""
+        self.clear(names)
+        subprocess.run(["find", self.cluster.dir + "/state", "-mindepth", "1", "-delete"], check=True)
+
     def test_one_grows_to_five_and_shrinks_while_clients_work(self):
         names = [f"ctl{i}" for i in range(1, 6)]
         self.begin(controllers=5)
-        self.clear(names)
+        self.clear_all(names)
         self.start("ctl2", "ctl2")
         self.wait_members("ctl2")
         self.assertIn("last controller", self.refused("remove", "ctl2"))
@@ -305,7 +310,7 @@ class Members(unittest.TestCase):
         """On its way through the log it reads that it is the only member, and later that it is removed."""
         names = ("ctl1", "ctl2", "ctl3")
         self.begin(controllers=3)
-        self.clear(names)
+        self.clear_all(names)
         self.start("ctl3", "ctl3")
         self.wait_members("ctl3")
 

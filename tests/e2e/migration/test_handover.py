@@ -114,8 +114,8 @@ class Handover(unittest.TestCase):
         c.wait_state(failed, "FAILED", seconds=PATIENCE)
         self.scontrol("suspend " + suspended)
 
-    def make_completing(self):
-        job = self.submit("completing", "-wn3", script="touch slow.$SLURM_JOB_ID")
+    def make_completing(self, node):
+        job = self.submit("completing", "-w" + node, script="touch slow.$SLURM_JOB_ID")
         self.c.wait_state(job, "COMPLETING", seconds=PATIENCE)
 
     def seen(self):
@@ -182,7 +182,7 @@ class Handover(unittest.TestCase):
             self.make_cluster_records(tag, "n2")
             self.make_jobs(tag)
             self.c.stop("slurmdbd")  # so that records are left over for the other controller
-            self.make_completing()
+            self.make_completing(f"n{2 + tag}")  # nothing starts on a completing node
             self.cross(verb)
             self.c.start("slurmdbd")
         # While slurmctld 22.05 delivers its backlog, its own record of a pending job can arrive after the job's end.

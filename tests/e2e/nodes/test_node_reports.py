@@ -56,9 +56,10 @@ class Registration(unittest.TestCase):
             self.assertNotIn("INVALID_REG", self.c.node("x2")["State"], name)
 
     def test_status_and_unknown_job(self):
-        self.register("x3", status=PROLOG_FAILED, job=4242)
+        job = self.c.submit("--hold")  # an ID that the cluster has never issued would be another cluster's
+        self.register("x3", status=PROLOG_FAILED, job=int(job))
         self.assertIn("Reason=Prolog error", self.c.run("scontrol", "show", "node", "x3"))
-        wait_for(lambda: re.search("job.stray.*4242", self.c.log("flurmctld")), 30, "the unknown job in the log")
+        wait_for(lambda: re.search(f"job.stray job_id={job} ", self.c.log("flurmctld")), 30, "the unknown job in the log")
 
     def test_a_job_is_stray_only_if_the_node_still_has_it(self):
         with Cluster(nodes=1) as self.c:
