@@ -50,7 +50,7 @@ struct StepEnd {
   std::uint32_t wait_status = 0;  ///< as of wait(2); kSignalOutOfMemory; an Errc where the streams failed
   std::int32_t slurm_rc = 0;      ///< Errc of a failed launch, else 0
   bool aborted = false;           ///< by kSignalAbort: the controller wants no report
-  TimeS ended_at;
+  TimeS ended_at;                 ///< by CLOCK_MONOTONIC, because the time of day may be set before the report
   StepUsage usage;
   bool left_processes = false;  ///< that SIGKILL does not end
   std::string node_fault;       ///< as in StepLaunch; the node is to be drained

@@ -341,11 +341,13 @@ class Typos {
     bool is_valid = false;
     for (const std::string& each_start : beginnings(row))
       for (const std::string& each_value : candidate_values(row))
-        if (!is_valid && parser_(row.file, base + each_start + row.name + each_value).empty())
+        if (!is_valid && parser_(row.file, fmt::format("{}{}{}{}", base, each_start, row.name, each_value)).empty())
           std::tie(start, value, is_valid) = std::tuple(each_start, each_value, true);
     const Errors before = parser_(row.file, base + start + row.name + value);
-    for (const std::string& name : misspellings(row))
-      expect_error(row, before, base + start + name + value, start + name + value, false);
+    for (const std::string& name : misspellings(row)) {
+      const std::string line = fmt::format("{}{}{}", start, name, value);
+      expect_error(row, before, base + line, line, false);
+    }
     if (row.state != Setting::State::supported) return;
     if (!is_valid) return untested.push_back(fmt::format("{}: {}{}", row.file, start, row.name));
     const std::size_t end = std::min(value.find_first_of(",\n"), value.size() - value.ends_with('"'));

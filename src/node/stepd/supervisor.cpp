@@ -301,7 +301,7 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   if (std::exchange(plugins_begun_, false)) plugins_->end();
   end_.emplace();
   end_->slurm_rc = slurm_rc;
-  end_->ended_at = wall_clock();
+  end_->ended_at = TimeS{static_cast<std::int64_t>(monotonic_ms() / 1000)};
   end_->aborted = aborted_;
   end_->left_processes = left_processes_;
   end_->node_fault = launch_.node_fault;

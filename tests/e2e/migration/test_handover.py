@@ -28,6 +28,7 @@ MessageTimeout=30
 Epilog={dir}/etc/epilog
 PartitionName=debug Nodes=n[1-3] Default=YES
 PartitionName=other Nodes=n[1-2]
+PartitionName=spare Nodes=n[3,5]
 """
 PATIENCE = 90
 USER = "daemon"
@@ -39,7 +40,7 @@ SHOWN_OTHERWISE = re.compile("|".join([
     "(late|cron|array) (AccrueTime|EligibleTime)", "suspended Priority", "salloc Command", "cron OOMKillStep",
     "(late|held|dependent|array|cron) NumNodes", "late (NumTasks|NumCPUs|MinCPUsNode)",
     "shard (GRES|shares)", "het AllocTRES", "GresUsed", "NodeName=n2 +(ReservationName|State)",
-    "NodeName=n3 +(AllocMem|AllocTRES|CPUAlloc|State)"]))  # Slurm frees what a completing job has
+    "NodeName=n[35] +(AllocMem|AllocTRES|CPUAlloc|State)"]))  # Slurm frees what a completing job has
 
 
 class Site(SlurmSite):
@@ -60,7 +61,7 @@ class Handover(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.c = c = self.enterContext(Site(4, CONF, accounting=True, cpus=24, licenses="solver:8"))
+        self.c = c = self.enterContext(Site(5, CONF, accounting=True, cpus=24, licenses="solver:8"))
         c.sacctmgr("add", "qos", "fast", "priority=10")
         c.sacctmgr("add", "account", "physics", "fairshare=3")
         c.sacctmgr("add", "user", USER, "account=physics", "qos=normal,fast")
@@ -115,7 +116,7 @@ class Handover(unittest.TestCase):
         self.scontrol("suspend " + suspended)
 
     def make_completing(self, node):
-        job = self.submit("completing", "-w" + node, script="touch slow.$SLURM_JOB_ID")
+        job = self.submit("completing", "-pspare", "-w" + node, script="touch slow.$SLURM_JOB_ID")
         self.c.wait_state(job, "COMPLETING", seconds=PATIENCE)
 
     def seen(self):
@@ -138,7 +139,7 @@ class Handover(unittest.TestCase):
         time.sleep(1)
         before = self.seen()
         self.c.migrate(verb)
-        wait_for(lambda: self.scontrol("show node n[1-4]").count("OS=Linux") == 4, PATIENCE, "registrations")
+        wait_for(lambda: self.scontrol("show node n[1-5]").count("OS=Linux") == 5, PATIENCE, "registrations")
         after = self.seen()
         changed = [f"{key}: {before.get(key)} -> {after.get(key)}" for key in sorted(before | after)
                    if before.get(key) != after.get(key) and not SHOWN_OTHERWISE.search(key)]
@@ -182,7 +183,7 @@ class Handover(unittest.TestCase):
             self.make_cluster_records(tag, "n2")
             self.make_jobs(tag)
             self.c.stop("slurmdbd")  # so that records are left over for the other controller
-            self.make_completing(f"n{2 + tag}")  # nothing starts on a completing node
+            self.make_completing(f"n{1 + 2 * tag}")  # nothing starts on a completing node
             self.cross(verb)
             self.c.start("slurmdbd")
         # While slurmctld 22.05 delivers its backlog, its own record of a pending job can arrive after the job's end.

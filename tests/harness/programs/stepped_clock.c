@@ -8,7 +8,6 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -201,12 +200,6 @@ int timer_settime(timer_t timer, int flags, const struct itimerspec* value, stru
   if ((flags & TIMER_ABSTIME) && value->it_value.tv_sec > SECOND)
     real.it_value = real_deadline(CLOCK_REALTIME, &value->it_value);
   return REAL(timer_settime)(timer, flags, &real, old);
-}
-
-// flurmnd gives its supervisors a minimal environment, and they tell it when a step ended.
-int posix_spawn(pid_t* pid, const char* path, const posix_spawn_file_actions_t* actions,
-                const posix_spawnattr_t* attributes, char* const argv[], char* const env[]) {
-  return REAL(posix_spawn)(pid, path, actions, attributes, argv, strstr(argv[0], "flurmstepd") ? environ : env);
 }
 
 // An event loop notices a move within this time.

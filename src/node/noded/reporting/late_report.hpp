@@ -6,12 +6,15 @@
 
 namespace flurm::noded {
 
-/// `end`: by this node's clock; 0 if it is unknown.
+/// The clock of exec::StepEnd::ended_at.
+inline TimeS monotonic_now() { return TimeS{static_cast<std::int64_t>(io::monotonic_ms() / 1000)}; }
+
+/// `end`: by that clock; 0 if it is unknown.
 template <class Report>
 Outgoing with_end_delay(wire::MsgType type, Report report, TimeS end) {
   return {type, [report = std::move(report), end](std::uint16_t version) {
             Report sent = report;
-            wire::set_end_delay(sent.jobacct, end, io::now());
+            wire::set_end_delay(sent.jobacct, end, monotonic_now());
             return codec::pack(sent, version);
           }};
 }

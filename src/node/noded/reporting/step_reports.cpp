@@ -70,7 +70,7 @@ io::Task<Result<std::uint32_t>> StepReports::deliver(wire::StepComplete report, 
   const auto known = groups_.find(step);
   const auto group = known == groups_.end() ? std::make_shared<Group>(node_.loop) : known->second;
   group->reports.push_back(std::move(report));
-  group->last_end = std::max(group->last_end, end ? end : io::now());
+  group->last_end = std::max(group->last_end, end ? end : monotonic_now());
   if (known == groups_.end()) {
     groups_[step] = group;
     io::spawn(gather(step));
