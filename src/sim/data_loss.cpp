@@ -39,7 +39,14 @@ void DataLoss::take_images() {
   imaged_at_ = world.now();
   for (const auto& controller : founders_) images_[controller.get()] = image_of(*controller->machine().disk.files);
   for (const auto& [path, files] : world.directories) shared_image_[path] = image_of(*files);
-  for (const auto& node : nodes_) stamps_[node.get()] = node->stamp().text();
+  for (const auto& node : nodes_) {
+    // Controllers that start from the images do not ask a node that they take to be down or off.
+    const auto is_asked = [&](const std::unique_ptr<Controller>& controller) {
+      const model::Node* known = controller->core().replica().snapshot()->node(node->name());
+      return known && known->base != model::NodeBase::down && !known->asleep();
+    };
+    stamps_[node.get()] = std::ranges::all_of(founders_, is_asked) ? node->stamp().text() : "";
+  }
 }
 
 std::string DataLoss::hit_controller(Controller& victim) {

@@ -89,8 +89,10 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   Result<void> go_alone(std::uint64_t since) override;
   void propose(std::vector<std::string> entries, Done done) override;
   void tell_committed(std::uint64_t member) override;
-  bool leads() const override { return leads_ && !(takeover_ && runs() && takeover_->may_be_superseded(core())); }
-  std::uint64_t leader() const override { return runs() ? core().leader() : 0; }
+  bool leads() const override { return leads_; }
+  std::uint64_t leader() const override {
+    return runs() && !(leads_ && takeover_ && takeover_->may_be_superseded(core())) ? core().leader() : 0;
+  }
   Position position() const override {
     return {member_ ? core().term() : 0, proposed_.index,  applied_.index,   snapshot_,
             member_ ? core().last() : 0, committed_.index, gate_.halted_at()};

@@ -46,8 +46,11 @@ io::Task<Result<state::Reply>> reply_to(io::Task<Result<Replica::Committed>> com
   co_return std::move(committed->reply);
 }
 
+/// A leader that may have been superseded knows of no leader until it resigns.
+bool leads_for_certain(const replog::Log& log) { return log.leads() && log.leader() != 0; }
+
 /// The other controller of a pair can take over from the only voter.
-bool may_be_replaced(const replog::Log& log) { return !log.leads() && log.members().size() > 1; }
+bool may_be_replaced(const replog::Log& log) { return !leads_for_certain(log) && log.members().size() > 1; }
 
 }  // namespace
 
@@ -242,7 +245,7 @@ io::Task<> LeaderProxy::serve_readers() {
 }
 
 io::Task<Result<void>> LeaderProxy::read_round() {
-  if (log_.leads()) {
+  if (leads_for_certain(log_)) {
     // What this member acknowledged it has applied; what its predecessors did, too, or it would not lead yet.
     auto confirming = confirm();
     co_return co_await confirming;
