@@ -175,7 +175,8 @@ class TwoControllers(unittest.TestCase):
         with hung_file_system(self.shared):
             wait_health(self.c, "failover would not work: the tie-breaker file")
             self.submit(leader)
-            kill(self.c.pid(leader))
+            # Both share one kernel here, so it may not end while the other holds the hung directory's lock.
+            os.kill(self.c.pid(leader), signal.SIGKILL)
             wait_for(lambda: self.shared + " is not responding" in self.c.log(other(leader)), 60, "the cause")
         self.submit(other(leader))
 

@@ -59,7 +59,7 @@ class Registration(unittest.TestCase):
         job = self.c.submit("--hold")  # an ID that the cluster has never issued would be another cluster's
         self.register("x3", status=PROLOG_FAILED, job=int(job))
         self.assertIn("Reason=Prolog error", self.c.run("scontrol", "show", "node", "x3"))
-        wait_for(lambda: re.search(f"job.stray job_id={job} ", self.c.log("flurmctld")), 30, "the unknown job in the log")
+        wait_for(lambda: f"job.stray job_id={job} " in self.c.log("flurmctld"), 30, "the stray job in the log")
 
     def test_a_job_is_stray_only_if_the_node_still_has_it(self):
         with Cluster(nodes=1) as self.c:
