@@ -129,7 +129,7 @@ Result<void> state_at(const HistoryOptions& options) {
     FLURM_TRY(const std::uint64_t first, first_index(dir));
     if (first > 1 || (first == 0 && has_snapshot))
       return fail(Errc::einval,
-                  "{}: the requested state is older than the retained log, which a restore also begins anew; see "
+                  "{}: the requested state is older than the retained log, which a restore also discards; see "
                   "'flurm log list'",
                   dir);
   }
