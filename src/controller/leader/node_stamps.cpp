@@ -7,6 +7,7 @@
 #include "io/timer.hpp"
 #include "leader/delivery.hpp"
 #include "replica/leader_proxy.hpp"
+#include "state/drain_command.hpp"
 #include "wire/cluster_stamp.hpp"
 #include "wire/msg/return_code.hpp"
 
@@ -32,12 +33,7 @@ io::Task<> drain_foreign_node(ControllerContext& context, std::string name) {
   const model::Node* node = state->node(name);
   if (!node || node->has(model::node_flag::drain)) co_return;
   log(Level::error, "node.foreign_jobs", {{"node", name}});
-  state::UpdateNodes drain;
-  drain.nodes = {node->id};
-  drain.uid = state->settings.slurm_user;
-  drain.state = model::node_flag::drain;
-  drain.reason = kForeignJobs;
-  auto draining = context.replica.propose(std::move(drain));
+  auto draining = context.replica.propose(state::drain_command(node->id, state->settings.slurm_user, kForeignJobs));
   (void)co_await draining;  // the node stays without orders in any case
 }
 

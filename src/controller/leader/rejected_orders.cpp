@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "leader/effects.hpp"
+#include "state/drain_command.hpp"
 #include "state/faulty_nodes.hpp"
 
 namespace flurm::ctld {
@@ -57,12 +58,7 @@ io::Task<bool> Effects::drain_if_rejecting(model::NodeId id, Errc error, Rejecti
   if (const bool is_at_fault = co_await asking; !is_at_fault || epoch != leadership_epoch_) co_return false;
   if (const auto node = context_.replica.snapshot()->nodes.get(id); node && !is_drained()) {
     log(Level::error, "node.trouble", {{"node", node->config.name}, {"reason", state::kRejectsCredentials}});
-    state::UpdateNodes drain;
-    drain.nodes = {id};
-    drain.uid = context_.slurm_user;
-    drain.state = model::node_flag::drain;
-    drain.reason = std::string(state::kRejectsCredentials);
-    auto draining = propose(std::move(drain));
+    auto draining = propose(state::drain_command(id, context_.slurm_user, std::string(state::kRejectsCredentials)));
     co_await draining;
   }
   co_return epoch == leadership_epoch_&& is_drained();

@@ -13,6 +13,7 @@
 #include "handlers/nodes/reported_run.hpp"
 #include "io/clock.hpp"
 #include "leader/defer_batch.hpp"
+#include "state/drain_command.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
 #include "state/restore.hpp"
@@ -365,12 +366,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   const char* reason = trouble(status->status);
   if (reason && registered && !registered->has(model::node_flag::drain | model::node_flag::fail)) {
     log(Level::error, "node.trouble", {{"node", status->node_name}, {"reason", reason}});
-    state::UpdateNodes drain;
-    drain.nodes = {registered->id};
-    drain.uid = snapshot->settings.slurm_user;
-    drain.state = model::node_flag::drain;
-    drain.reason = reason;
-    auto draining = c.replica.propose(std::move(drain));
+    auto draining = c.replica.propose(state::drain_command(registered->id, snapshot->settings.slurm_user, reason));
     const Result<state::Reply> drained = co_await draining;
     if (!drained) co_return Answer::none();
   }
