@@ -6,6 +6,9 @@ A COMMAND that ends in .py is run with this interpreter, and can import the pack
 The test fails if it leaves processes behind; they are killed. As root, it also gets a mount namespace in which /etc and
 the CPU frequencies are read-only. With --reports, it fails if any of its processes wrote a sanitizer report
 (sanitizer_options.cpp).
+
+An end-to-end test gets the programs of the Slurm release in FLURM_SLURM, by default Debian 13's. Without root it gets
+the host's.
 """
 
 import contextlib
@@ -15,22 +18,34 @@ import signal
 import subprocess
 import sys
 import time
+import unittest
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+from harness import releases, runner  # noqa: E402
+
+TESTS = Path(__file__).resolve().parent
 CLONE_NEWNS, PR_SET_CHILD_SUBREAPER = 0x20000, 36
 EXIT_TIMEOUT = float(os.environ.get("FLURM_EXIT_TIMEOUT", 20))  # for processes that are already on their way out
 LIBC = ctypes.CDLL(None)
 
 
 def isolate_mounts(reports):
+    """Returns whether that was possible."""
     if LIBC.unshare(CLONE_NEWNS) or subprocess.run(["mount", "--make-rslave", "/"], capture_output=True).returncode:
-        return  # not root, or in a chroot
+        return False  # not root, or in a chroot
     for path in filter(os.path.isdir, ("/etc", "/sys/devices/system/cpu/cpufreq")):
         subprocess.run(["mount", "--rbind", path, path], check=True)
         subprocess.run(["mount", "-o", "remount,bind,ro", path], check=True)
     if reports:
         subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "tmpfs", reports], check=True)
         (reports / "collect").touch()
+    return True
+
+
+def use_release():
+    release = os.environ.setdefault("FLURM_SLURM", releases.DEFAULT)
+    subprocess.run(["sh", "-c", releases.MOUNT, "sh", releases.release_folder(release)], check=True)
 
 
 def has_children():
@@ -79,8 +94,14 @@ def main(arguments):
     reports, command = (Path(arguments[1]), arguments[2:]) if arguments[0] == "--reports" else (None, arguments)
     if command[0].endswith(".py"):
         command = [sys.executable, "-B", *command]
-    os.environ["PYTHONPATH"] = str(Path(__file__).resolve().parent)
-    isolate_mounts(reports)
+    os.environ["PYTHONPATH"] = str(TESTS)
+    is_end_to_end = any(word.endswith(".py") and TESTS / "e2e" in Path(word).resolve().parents for word in command)
+    try:
+        if isolate_mounts(reports) and is_end_to_end:
+            use_release()
+    except unittest.SkipTest as reason:
+        print(f"Skipped module: {reason}", file=sys.stderr)
+        return runner.SKIPPED
     LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:

@@ -13,7 +13,7 @@ class Configured(SideBySide):
 
     parent = "/var/tmp"  # jobs with a private /tmp must see it
 
-    def __init__(self, *lines, files=None, scripts=None, release="22.05", **options):
+    def __init__(self, *lines, files=None, scripts=None, release=RELEASE, **options):
         extra = "\n".join(lines).replace("{etc}", "{dir}/etc")
         super().__init__(release, extra=extra, **{"nodes": 1, "cpus": 4, "gpus": 0, **options})
         for name, text in (files or {}).items():
@@ -45,7 +45,7 @@ class ConfiguredVariant(Configured):
 
     def __init__(self, *lines, **options):
         controller, node = DAEMONS[os.environ.get("FLURM_DAEMONS", "flurm")]
-        super().__init__(*lines, release=RELEASE, controller=controller, node=node, **options)
+        super().__init__(*lines, controller=controller, node=node, **options)
 
 
 class WithAccounting(Configured):

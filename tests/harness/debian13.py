@@ -5,15 +5,13 @@ They are those of 24.11 (Debian 13), or of the release that FLURM_CLIENTS names:
 import os
 import subprocess
 import sys
+import unittest
 
 from harness.cluster import Cluster
+from harness.releases import release_folder
 
 SKIPPED = 77  # what ctest counts as "not run"
 RELEASE = os.environ.get("FLURM_CLIENTS", "24.11")
-TOOLS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tools/")
-FOLDERS = {"24.11": [TOOLS + "debian13-clients"],
-           "26.05": [TOOLS + "debian-folder", "sid", os.path.expanduser("~/.cache/flurm/slurm-26.05"),
-                     "slurm-client", "slurmrestd", "slurm-wlm-jwt-plugin"]}
 
 # In mounts of its own that end with the process: the folder sees this machine's /proc, /dev, users and test folder, and
 # the cluster's MUNGE where programs without a configuration look for it.
@@ -42,24 +40,13 @@ def mounts_or_stop():
         sys.exit(SKIPPED)
 
 
-def release_in(root):
-    """The Slurm release that is installed in a Debian directory, e.g. "26.05"."""
-    query = ["dpkg-query", f"--admindir={root}/var/lib/dpkg", "-W", "-f", "${source:Upstream-Version}", "slurm-client"]
-    return subprocess.check_output(query, text=True)[:5]
-
-
-def expect_release(root, release):
-    """Debian sid changes. A test of another release than it has would claim, or fail for, the wrong thing."""
-    if (found := release_in(root)) != release:
-        print(f"Not run: Debian now has Slurm {found} instead of {release}; see docs/development/testing.md.", file=sys.stderr)
-        sys.exit(SKIPPED)
-    return root
-
-
 def folder_or_none():
     """Path of the folder, made when it is not there; None, with the reason printed, when it cannot be made."""
-    done = subprocess.run(FOLDERS[RELEASE], stdout=subprocess.PIPE, text=True)
-    return None if done.returncode else expect_release(done.stdout.strip(), RELEASE)
+    try:
+        return release_folder(RELEASE)
+    except unittest.SkipTest as reason:
+        print(reason, file=sys.stderr)
+        return None
 
 
 def folder():

@@ -1,8 +1,7 @@
 """A site that runs Slurm's own daemons, for tests of the migration. Needs root; standard library only.
 
-FLURM_SLURM names the release: 22.05 (this machine's), 24.11 or 26.05. All of a site, FLURM's programs and the jobs too,
-runs in a mount namespace of its own. There the /usr of a Debian with that release lies over this machine's, so `srun`
-is the release's wherever it is called, and paths and process ids are the same inside and outside.
+FLURM_SLURM names the release (releases.py). The whole site, with FLURM's programs and the jobs, runs in a mount
+namespace of its own that has this release. Paths and process ids are the same inside and outside.
 
     with SlurmSite(nodes=2, accounting=True, gpus=2, licenses="solver:3") as site:
         job = site.submit("--wrap", "srun " + site.gate("end"))     # all of Cluster's clients are there
@@ -32,23 +31,15 @@ from harness import built_programs, debian13, runner
 from harness.accounted import Accounted, MariaDb
 from harness.cluster import Cluster, need_slurms_nodes, wait_for
 from harness.ports import reserve_block
+from harness.releases import HOSTS, MOUNT, release_folder
 
-RELEASE = os.environ.get("FLURM_SLURM", "22.05")
+RELEASE = os.environ.get("FLURM_SLURM", HOSTS)
 BUILT = built_programs()
-DEBIAN = {"24.11": "trixie", "26.05": "sid"}
-PACKAGES = "slurm-client slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin slurm-wlm-jwt-plugin procps".split()
-MORE_PACKAGES = {"26.05": ["slurmrestd", "sackd", "libslurm-dev", "libpam-slurm-adopt",
-                           "slurm-wlm-elasticsearch-plugin", "slurm-wlm-influxdb-plugin", "slurm-wlm-kafka-plugin"]}
 DEVICES = ("/dev/null", "/dev/zero", "/dev/full", "/dev/random")
 
 # Holds the namespace. When its input ends, however the test has ended, it kills all that was started in there.
 # With cgroup v1, a frozen process outlives SIGKILL until it is thawed.
-KEEPER = """
-set -e
-if [ -n "$1" ]; then
-  mount -t overlay overlay -o "lowerdir=$1/usr:/usr" /usr
-  for plugins in "$1"/usr/lib/*/slurm-wlm; do mount --bind "$plugins" "${plugins#"$1"}"; done
-fi
+KEEPER = MOUNT + """
 echo ready
 set +e
 read -r _
@@ -101,19 +92,6 @@ StorageUser=slurm
 StoragePass=slurm
 StorageLoc=acct
 """
-
-
-def release_folder(release):
-    """The Debian that has this release, made when it is not there; "" for this machine's."""
-    if release == "22.05":
-        return ""
-    done = subprocess.run([debian13.TOOLS + "debian-folder", DEBIAN[release],
-                           os.path.expanduser("~/.cache/flurm/site-" + release), *PACKAGES,
-                           *MORE_PACKAGES.get(release, ())],
-                          stdout=subprocess.PIPE, text=True)
-    if done.returncode:
-        raise unittest.SkipTest(f"no daemons of release {release} here; the reason is above")
-    return debian13.expect_release(done.stdout.strip(), release)
 
 
 def overridden(defaults, extra):

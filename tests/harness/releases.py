@@ -1,0 +1,54 @@
+"""Slurm's releases for tests: 22.05 is the host's, and each later one is in a directory with the Debian that has it.
+
+A release is used by mounting that Debian's /usr over the host's. `srun` is then the release's wherever it is called."""
+
+import os
+import subprocess
+import unittest
+
+from harness import ROOT
+
+HOSTS, DEFAULT = "22.05", "24.11"
+DEBIAN = {"24.11": "trixie", "26.05": "sid"}
+PACKAGES = ["slurm-client", "slurmctld", "slurmd", "slurmdbd", "slurm-wlm-mysql-plugin", "slurm-wlm-jwt-plugin", "procps",
+            "slurmrestd", "sackd", "libslurm-dev", "libpam-slurm-adopt", "slurm-wlm-elasticsearch-plugin"]
+MORE_PACKAGES = {"24.11": ["slurm-wlm-hdf5-plugin", "libpmi0t64"],
+                 "26.05": ["slurm-wlm-influxdb-plugin", "slurm-wlm-kafka-plugin"]}
+
+# A shell script for a private mount namespace. $1 is the directory of a release, or empty for the host's.
+MOUNT = """
+set -e
+if grep -q '^slurm-release /usr ' /proc/self/mounts; then umount --lazy /usr; fi
+if [ -n "$1" ]; then
+  mount -t overlay slurm-release -o "lowerdir=$1/usr:/usr" /usr
+  for plugins in "$1"/usr/lib/*/slurm-wlm; do mount --bind "$plugins" "${plugins#"$1"}"; done
+fi
+"""
+
+
+def with_hosts_usr(*command: str) -> list[str]:
+    """Returns a command line that does not see the release of the test. apt and debootstrap need that."""
+    with open("/proc/self/mounts") as mounts:
+        if "slurm-release /usr " not in mounts.read():
+            return list(command)
+    return ["unshare", "--mount", "sh", "-c", MOUNT + 'shift; exec "$@"', "sh", "", *command]
+
+
+def installed_release(root: str) -> str:
+    query = ["dpkg-query", f"--admindir={root}/var/lib/dpkg", "-W", "-f", "${source:Upstream-Version}", "slurm-client"]
+    return subprocess.check_output(query, text=True)[:5]
+
+
+def release_folder(release: str) -> str:
+    """Returns the directory of the release, and creates it if necessary. It is empty for the host's release."""
+    if release == HOSTS:
+        return ""
+    command = with_hosts_usr(ROOT + "/tools/debian-folder", DEBIAN[release],
+                             os.path.expanduser("~/.cache/flurm/site-" + release), *PACKAGES, *MORE_PACKAGES[release])
+    done = subprocess.run(command, stdout=subprocess.PIPE, text=True)
+    if done.returncode:
+        raise unittest.SkipTest(f"no Slurm {release} here; the reason is above")
+    root = done.stdout.strip()
+    if (found := installed_release(root)) != release:  # Debian sid changes
+        raise unittest.SkipTest(f"Debian now has Slurm {found} instead of {release}; see docs/development/testing.md")
+    return root
