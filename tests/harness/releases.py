@@ -10,8 +10,8 @@ from harness import ROOT
 
 HOSTS, DEFAULT = "22.05", "24.11"
 DEBIAN = {"24.11": "trixie", "26.05": "sid"}
-PACKAGES = ["slurm-client", "slurmctld", "slurmd", "slurmdbd", "slurm-wlm-mysql-plugin", "slurm-wlm-jwt-plugin", "procps",
-            "slurmrestd", "sackd", "libslurm-dev", "libpam-slurm-adopt", "slurm-wlm-elasticsearch-plugin"]
+PACKAGES = ["slurm-client", "slurmctld", "slurmd", "slurmdbd", "slurm-wlm-mysql-plugin", "slurm-wlm-jwt-plugin",
+            "procps", "slurmrestd", "sackd", "libslurm-dev", "libpam-slurm-adopt", "slurm-wlm-elasticsearch-plugin"]
 MORE_PACKAGES = {"24.11": ["slurm-wlm-hdf5-plugin", "libpmi0t64"],
                  "26.05": ["slurm-wlm-influxdb-plugin", "slurm-wlm-kafka-plugin"]}
 
