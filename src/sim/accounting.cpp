@@ -141,7 +141,10 @@ rpc::Reply AccountingDaemon::status(const rpc::Request& request) {
 rpc::Reply AccountingDaemon::identify(const rpc::Request& request) {
   const std::string& query = request.as<wire::ClusterCond>().format_list.front();
   data_.position = std::max<std::uint64_t>(data_.position, std::stoull(query.substr(wire::kDatabaseQuery.size())));
-  return rpc::Reply::of(wire::kDatabaseIdentity, wire::DatabaseIdentity{data_.identity, data_.position},
+  if (const std::string& last = request.as<wire::ClusterCond>().format_list.back();
+      last.starts_with(wire::kDatabaseStamp))
+    data_.stamp = last.substr(wire::kDatabaseStamp.size());
+  return rpc::Reply::of(wire::kDatabaseIdentity, wire::DatabaseIdentity{data_.identity, data_.position, data_.stamp},
                         request.version());
 }
 

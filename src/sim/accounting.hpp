@@ -43,6 +43,7 @@ class AccountingDaemon {
   struct Database {
     std::uint64_t identity = 1, position = 0;
     bool is_empty = false, knows_cluster = false;
+    std::string stamp;
     Associations associations;
     std::set<std::uint32_t> started;
     std::set<std::pair<std::uint32_t, std::uint32_t>> ends;  // job and state

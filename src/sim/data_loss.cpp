@@ -57,8 +57,7 @@ std::string DataLoss::hit_controller(Controller& victim) {
   if (founders_.size() > 2 && std::exchange(has_hit_controller_, true)) return {};
   victim.kill(true);
   Machine& machine = victim.machine();
-  // Raft cannot notice a member that has forgotten its votes, so only those with a copy are aged.
-  switch (world.random().between(0, founders_.size() > 2 ? 1 : 2)) {
+  switch (world.random().between(0, 2)) {
     case 0:
       world.give_disk(machine);
       return machine.name + " loses its disk";

@@ -13,6 +13,21 @@ namespace {
 
 std::string position_key(const std::string& cluster) { return as_utf8("position:" + cluster, store::kNameChars); }
 
+/// Stores the stamp of the query, if it has one, and returns the stored one. Marks have only numbers as values, so a
+/// stamp is the end of a mark's name.
+std::string update_stamp(store::Writer& writer, const std::string& cluster, const wire::ClusterCond& query) {
+  const std::string prefix = as_utf8("stamp:" + cluster, store::kNameChars / 2) + " ";
+  const auto stored = writer.marks(prefix);
+  for (const std::string& entry : query.format_list) {
+    if (!entry.starts_with(wire::kDatabaseStamp)) continue;
+    const std::string name = as_utf8(prefix + entry.substr(wire::kDatabaseStamp.size()), store::kNameChars);
+    for (const auto& [old, value] : stored) writer.clear_marks(old);
+    writer.set_mark(name, 1);
+    return name.substr(prefix.size());
+  }
+  return stored.empty() ? "" : stored.begin()->first.substr(prefix.size());
+}
+
 }  // namespace
 
 std::optional<std::int64_t> Session::database_query(const rpc::Message& request) {
@@ -47,14 +62,16 @@ Result<void> Session::write_records(bool is_batch, const std::function<void(stor
   return {};
 }
 
-Session::Answer Session::identify_database(std::int64_t least) {
+Session::Answer Session::identify_database(std::int64_t least, const wire::ClusterCond& query) {
   std::int64_t identity = 0, position = 0;
+  std::string stamp;
   // The association data in memory must be of the same database.
   Result<void> read = common_.ledger.refresh();
   if (read)
     read = common_.store.write([&](store::Writer& writer) -> Result<void> {
       identity = writer.mark("identity");
       FLURM_TRY(position, raise_position(writer, least, 0));
+      stamp = update_stamp(writer, cluster_, query);
       return {};
     });
   if (!read) {
@@ -63,8 +80,8 @@ Session::Answer Session::identify_database(std::int64_t least) {
     return refusal;
   }
   position_ = position;
-  return reply(wire::kDatabaseIdentity,
-               wire::DatabaseIdentity{static_cast<std::uint64_t>(identity), static_cast<std::uint64_t>(position)});
+  return reply(wire::kDatabaseIdentity, wire::DatabaseIdentity{static_cast<std::uint64_t>(identity),
+                                                               static_cast<std::uint64_t>(position), stamp});
 }
 
 }  // namespace flurm::dbd

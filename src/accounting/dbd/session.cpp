@@ -117,7 +117,8 @@ Session::Answer Session::answer(const rpc::Message& request) {
     return rc(Errc::success, fmt::format("{}", fmt::join(common_.settings.unsafe_keys(), ",")), request.type());
   if (request.type() == wire::kAccountingStatus && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
     return tell_status(request);
-  if (const auto least = database_query(request); least && actor_.super) return identify_database(*least);
+  if (const auto least = database_query(request); least && actor_.super)
+    return identify_database(*least, request.as<wire::ClusterCond>());
   // What a former leader sent into a broken link can arrive after its successor's newer records. Only flurmctld polls;
   // slurmctld has several connections at a time.
   if (is_polling_ && request.type() != DBD_REGISTER_CTLD &&

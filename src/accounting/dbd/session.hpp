@@ -103,7 +103,7 @@ class Session {
   void register_implicitly();
   /// The position that a wire::kDatabaseQuery asks for; none for any other request.
   static std::optional<std::int64_t> database_query(const rpc::Message& request);
-  Answer identify_database(std::int64_t least);
+  Answer identify_database(std::int64_t least, const wire::ClusterCond& query);
   /// Returns the cluster's new position. Errors: outdated, it is behind what this connection has seen.
   Result<std::int64_t> raise_position(store::Writer& writer, std::int64_t least, std::int64_t step) const;
   /// One transaction, in which a batch also raises the position.

@@ -9,6 +9,7 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "state/database.hpp"
+#include "state/lineage.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
 namespace flurm::ctld {
@@ -16,6 +17,7 @@ namespace {
 
 /// An accepted database gets this far ahead of the former one, which can then never pass for a later copy of it.
 constexpr std::uint64_t kAcceptedLead = std::uint64_t{1} << 32;
+constexpr std::uint64_t kStampRenewalMs = 2000;
 
 bool remembers_databases(const state::ClusterState& state) { return state.format >= model::kSafeDefaults; }
 
@@ -38,11 +40,29 @@ bool DatabaseGuard::trusts_updates() const {
   return !refused_ && known.identity == 0;  // only flurmdbd repeats an update
 }
 
-void DatabaseGuard::note_position(std::uint64_t position) { current_.position = std::max(current_.position, position); }
+void DatabaseGuard::note_position(std::uint64_t position) {
+  current_.position = std::max(current_.position, position);
+  needs_stamp_ = current_.identity != 0;
+  if (needs_stamp_ && !std::exchange(is_stamping_, true)) io::spawn(keep_stamping());
+}
 
-io::Task<Result<wire::DatabaseIdentity>> DatabaseGuard::query(std::uint64_t least) {
-  const wire::ClusterCond ours{.cluster_list = {context_.config->cluster_name},
-                               .format_list = {fmt::format("{}{}", wire::kDatabaseQuery, least)}};
+io::Task<> DatabaseGuard::keep_stamping() {
+  while (std::exchange(needs_stamp_, false) && is_verified_ && link_.connected()) {
+    // A state without jobs has nothing to protect, and must not shut out the right one.
+    if (const auto state = context_.replica.snapshot(); !state::is_unused(*state) && !link_.guest()) {
+      auto stamping = query(0, state::stamp_of(*state));
+      std::ignore = co_await stamping;  // the next batch tries again
+    }
+    auto pause = io::sleep(context_.loop, kStampRenewalMs);
+    co_await pause;
+  }
+  is_stamping_ = false;
+}
+
+io::Task<Result<wire::DatabaseIdentity>> DatabaseGuard::query(std::uint64_t least, std::string stamp) {
+  wire::ClusterCond ours{.cluster_list = {context_.config->cluster_name},
+                         .format_list = {fmt::format("{}{}", wire::kDatabaseQuery, least)}};
+  if (!stamp.empty()) ours.format_list.push_back(fmt::format("{}{}", wire::kDatabaseStamp, stamp));
   FLURM_AWAIT(const rpc::Response response, link_.ask(wire::MsgType::DBD_GET_CLUSTERS, ours));
   if (response.type() == wire::kDatabaseIdentity)
     co_return codec::unpack<wire::DatabaseIdentity>(response.body(), response.version());
@@ -55,10 +75,17 @@ io::Task<Result<wire::DatabaseIdentity>> DatabaseGuard::query(std::uint64_t leas
 io::Task<Result<std::string>> DatabaseGuard::find_mismatch(wire::DatabaseIdentity found) {
   const auto state = context_.replica.snapshot();
   const state::Database& known = state->database;
-  if (known.identity != 0 && found.identity != 0) {
-    if (found.identity != known.identity) co_return "is empty or another one";
-    co_return found.position < known.position ? "is an older copy" : "";
+  const bool are_identified = known.identity != 0 && found.identity != 0;
+  if (are_identified && found.identity != known.identity) co_return "is empty or another one";
+  const state::ContradictState contradiction{
+      {.node = std::string(state::kAccountingWitness), .stamp = found.stamp, .has_jobs = true}};
+  const state::NodeVerdict verdict = judge_node(*state, contradiction.evidence);
+  if (verdict == state::NodeVerdict::foreign_jobs) co_return "belongs to another cluster of this name";
+  if (verdict == state::NodeVerdict::state_outdated) {
+    FLURM_AWAIT_VOID(context_.replica.propose(contradiction));
+    co_return fail(Errc::outdated, "the accounting database has worked for another state of the cluster");
   }
+  if (are_identified) co_return found.position < known.position ? "is an older copy" : "";
   if (state->books->assocs().size() == 0 || known.is_replacement) co_return "";
   const wire::AssocCond all{.cluster_list = {context_.config->cluster_name}, .with_deleted = true};
   FLURM_AWAIT(const rpc::Response response, link_.ask(wire::MsgType::DBD_GET_ASSOCS, all));
@@ -95,7 +122,7 @@ io::Task<Result<void>> DatabaseGuard::check() {
   if (is_replacement) {
     log(Level::info, "accounting.database_accepted", {{"at", link_.peer()}, {"mismatch", mismatch}});
     const std::uint64_t ahead = std::max(found.position, context_.replica.snapshot()->database.position);
-    FLURM_AWAIT(found, query(ahead + kAcceptedLead));
+    FLURM_AWAIT(found, query(ahead + kAcceptedLead, state::stamp_of(*context_.replica.snapshot())));
   }
   current_ = found;
   noted_version_.reset();

@@ -1,4 +1,5 @@
-// leader/database_guard.hpp — keeps the leader from using an empty, foreign or older accounting database.
+// leader/database_guard.hpp — keeps the leader from using an empty, foreign or older accounting database, and a leader
+// with an empty or older state from using the right one.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -37,12 +38,16 @@ class DatabaseGuard {
 
  private:
   io::Task<Result<void>> check();
-  /// Raises the position to `least` first. The identity is 0 if the daemon has none.
-  io::Task<Result<wire::DatabaseIdentity>> query(std::uint64_t least);
-  /// What shows that the database is not the one in the state; empty if nothing does.
+  /// Raises the position to `least` first, and leaves `stamp` unless it is empty. The identity is 0 if the daemon has
+  /// none.
+  io::Task<Result<wire::DatabaseIdentity>> query(std::uint64_t least, std::string stamp = {});
+  /// What shows that the database is not the one in the state; empty if nothing does. Errors: outdated, the database
+  /// has contradicted the state.
   io::Task<Result<std::string>> find_mismatch(wire::DatabaseIdentity found);
   io::Task<Result<void>> remember(state::Database database);
   io::Task<> advance();
+  /// Stamps the database after each batch, but at most every two seconds.
+  io::Task<> keep_stamping();
 
   ControllerContext& context_;
   AccountingLink& link_;
@@ -50,6 +55,7 @@ class DatabaseGuard {
   std::optional<std::uint64_t> refused_, accepted_;  // identities
   std::optional<std::uint64_t> noted_version_;       // of the association data when the position was last raised
   bool leads_ = false, is_verified_ = false, expects_changes_ = false, is_advancing_ = false;
+  bool is_stamping_ = false, needs_stamp_ = false;
   health::Condition refusal_;
 };
 

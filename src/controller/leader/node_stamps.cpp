@@ -19,12 +19,6 @@ constexpr std::size_t kSurveyWidth = 32;
 constexpr const char* kForeignJobs =
     "Runs jobs that this cluster did not start; 'flurm cluster accept-state' terminates them";
 
-/// An admission ends with the term, and with the node's daemon: the next one may have served another cluster.
-std::uint64_t admission(std::uint64_t term, const state::ClusterState& state, model::NodeId id) {
-  const model::Node* node = state.node(id);
-  return node ? term ^ static_cast<std::uint64_t>(node->daemon_start_time.v) : term;
-}
-
 /// Its prefix and the cluster's ID.
 std::string_view issuer_of(std::string_view stamp) { return stamp.substr(0, stamp.find(' ', stamp.find(' ') + 1)); }
 
@@ -63,10 +57,15 @@ std::uint64_t NodeStamps::term() const {
   return terms.empty() ? 0 : terms.back().token;
 }
 
+NodeStamps::Admission NodeStamps::current_admission(model::NodeId id) const {
+  const auto node = context_.replica.snapshot()->nodes.get(id);
+  return {term(), node ? node->daemon_start_time : TimeS{}};
+}
+
 bool NodeStamps::needs_check(model::NodeId id) const {
   if (term() == 0) return false;
   const auto found = known_.find(id);
-  return found == known_.end() || found->second.term != admission(term(), *context_.replica.snapshot(), id);
+  return found == known_.end() || found->second.admission != current_admission(id);
 }
 
 io::Task<Result<void>> NodeStamps::check(model::NodeId id) { return exchange(id, ""); }
@@ -116,7 +115,7 @@ io::Task<> NodeStamps::take_part_in(std::shared_ptr<Survey> survey) {
 io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) {
   const auto node = context_.replica.snapshot()->nodes.get(id);
   if (!node) co_return fail(Errc::invalid_node_name);
-  const std::uint64_t asked_in = admission(term(), *context_.replica.snapshot(), id);
+  const Admission admission = current_admission(id);
   auto sending = send_(*node, known_[id].stamp + "\n" + next);
   const Result<rpc::Response> response = co_await sending;
   if (!response) co_return fail(response.error());
@@ -127,7 +126,7 @@ io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) 
     const std::string stamp(body.substr(1, wire::kClusterStampBytesMax));
     auto admitting = admit_node(context_, {.node = node->config.name, .stamp = stamp, .has_jobs = body[0] == '1'});
     const Result<void> admitted = co_await admitting;
-    known_[id].term = 0;
+    known_[id].admission = {};
     if (!admitted) co_return admitted;
     known_[id].is_due |= !next.empty() && stamp != next;  // another controller has stamped it meanwhile
     known_[id].stamp = stamp;
@@ -140,7 +139,7 @@ io::Task<Result<void>> NodeStamps::exchange(model::NodeId id, std::string next) 
   } else {
     known_[id].renew_at_ms = io::monotonic_ms() + kWithoutStampsMs;
   }
-  known_[id].term = asked_in;
+  known_[id].admission = admission;
   co_return Result<void>();
 }
 

@@ -39,8 +39,14 @@ class NodeStamps {
   void renew(model::NodeId id);
 
  private:
+  /// An admission ends with the term, and with the node's daemon: the next one may have served another cluster.
+  struct Admission {
+    std::uint64_t term = 0;
+    TimeS daemon_start_time;
+    bool operator==(const Admission&) const = default;
+  };
   struct Known {
-    std::uint64_t term = 0;  // in which it was admitted
+    Admission admission;
     std::string stamp;
     std::uint64_t renew_at_ms = 0;
     bool is_renewing = false, is_due = false;
@@ -51,6 +57,7 @@ class NodeStamps {
   io::Task<Result<void>> exchange(model::NodeId id, std::string next);
   io::Task<> keep_renewing(model::NodeId id);
   std::uint64_t term() const;
+  Admission current_admission(model::NodeId id) const;
 
   ControllerContext& context_;
   Send send_;

@@ -55,10 +55,10 @@ bool lists_foreign_job(const ClusterState& state, const NodeEvidence& evidence) 
 
 std::string Lineage::contradiction() const {
   return fmt::format(
-      "the controllers' state is empty or out of date: node {} has worked for another one. No job is started or "
+      "the controllers' state is empty or out of date: {}{} has worked for another one. No job is started or "
       "ended. Start the controllers with the right RaDataDir and StateSaveLocation, or restore a backup. To keep this "
       "state and terminate the jobs that it lacks, run 'flurm cluster accept-state'",
-      contradicted_by);
+      contradicted_by == kAccountingWitness ? "" : "node ", contradicted_by);
 }
 
 bool is_unused(const ClusterState& state) {

@@ -2,6 +2,7 @@
 //
 // The leader leaves a stamp on each node to which it sends orders. A stamp names a point in the history of a state. If
 // a node has a stamp that this state never gave, the state is empty, older or foreign, and must not overrule the node.
+// flurmdbd keeps a stamp too, and is judged like a node that has jobs.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -49,6 +50,9 @@ struct BeginTerm {
   bool was_cleared = false;      ///< with flurmctld -c
 };
 void fields(codec::Archive& ar, BeginTerm& command);
+
+/// Stands for a node's name in the evidence of flurmdbd.
+inline constexpr std::string_view kAccountingWitness = "the accounting database";
 
 /// What a node knows of the cluster that it last worked for.
 struct NodeEvidence {

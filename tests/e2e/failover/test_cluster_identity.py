@@ -1,16 +1,19 @@
 """Empty, older or foreign state never overrules a running cluster."""
 
+import contextlib
 import os
 import pathlib
 import re
 import shutil
 import signal
+import sqlite3
 import subprocess
 import time
 import unittest
 
 from harness.administered import Administered
 from harness.cluster import kill, wait_for
+from harness.configured import WithAccounting
 from harness.side_by_side import SideBySide
 from harness.slurm_site import RELEASE, main
 
@@ -169,6 +172,64 @@ class FlurmsNodes(SingleController, unittest.TestCase):
 
 class SlurmsNodes(SingleController, unittest.TestCase):
     node_daemon = "slurmd"  # which has no stamps
+
+
+class WithoutNodes(unittest.TestCase):
+    """As in a cloud, where the nodes that could contradict a state are gone."""
+
+    image, empty, crash = SingleController.image, SingleController.empty, SingleController.crash
+
+    def setUp(self):
+        self.site = site = self.enterContext(WithAccounting())
+        self.directories = site.dir + "/flurm/ra", site.state_dir
+        site.run("scontrol", "update", "node=n1", "state=down", "reason=gone")
+        site.stop("n1")
+        self.submit_recorded()
+
+    def stamp(self):
+        with contextlib.closing(sqlite3.connect(self.site.dir + "/flurm/accounting.db")) as database:
+            return database.execute("SELECT name FROM meta WHERE name LIKE 'stamp:%'").fetchall()
+
+    def submit_recorded(self):
+        before, job = self.stamp(), self.site.submit()
+        wait_for(lambda: self.site.sacct("-Xj", job, form="jobid") and self.stamp() != before, 30, "a new stamp")
+        return job
+
+    def expect_health(self, text):
+        wait_for(lambda: text in self.site.try_run("flurm", "health").stdout, 60, text)
+
+    def test_the_database_contradicts_an_empty_or_older_state(self):
+        site = self.site
+        self.crash()
+        age = self.image("old", *self.directories)
+        site.start("slurmctld")
+        wait_for(lambda: site.log("slurmdbd").count("dbd.registered") > 1, 30, "the registration")
+        second = self.submit_recorded()
+        self.crash()
+        put_back = self.image("right", *self.directories)
+        for damage in age, lambda: self.empty(*self.directories):
+            damage()
+            site.start("slurmctld")
+            self.expect_health("the accounting database has worked for another")
+            self.assertIn("flurm cluster accept-state", site.refused("sbatch", "--wrap=true"))
+            self.crash()
+        self.assertEqual(site.run("sacct", "-nXP", "-ostate").split(), ["PENDING", "PENDING"])
+        put_back()
+        site.start("slurmctld")
+        self.assertEqual(int(self.submit_recorded()), int(second) + 1)
+
+    def test_another_cluster_of_that_name_does_not_use_the_database(self):
+        site = self.site
+        self.crash()
+        self.empty(*self.directories)
+        site.stop("slurmdbd")
+        site.start("slurmctld")
+        site.submit("-Jsecond")
+        site.start("slurmdbd", program="flurmdbd")
+        self.expect_health("belongs to another cluster")
+        self.assertEqual(site.run("sacct", "-nXDP", "-ojobname").split(), ["wrap"])
+        site.run("flurm", "cluster", "accept-database")
+        wait_for(lambda: "second" in site.run("sacct", "-nXDP", "-ojobname"), 30, "the record")
 
 
 class ThreeControllers(unittest.TestCase):
