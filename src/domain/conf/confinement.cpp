@@ -20,11 +20,12 @@ void check_confinement(const Config& config, const CgroupConf& cgroup, const Rep
     if (is_set && !is_met) report.warning(key, "has no effect without " + what);
   };
   const std::string plugin = "TaskPlugin=task/cgroup", swap = "ConstrainSwapSpace=yes", ram = "ConstrainRAMSpace=yes";
-  // Only warnings, because Slurm's own example files have these four without the plugin.
-  needs("ConstrainCores", cgroup.constrain_cores, wanted.cores, plugin);
-  needs("ConstrainDevices", cgroup.constrain_devices, wanted.devices, plugin);
-  needs("ConstrainRAMSpace", cgroup.constrain_ram, wanted.memory, plugin);
-  needs("ConstrainSwapSpace", cgroup.constrain_swap, wanted.memory, plugin);
+  for (const auto& [key, is_set] : {std::pair{"ConstrainCores", cgroup.constrain_cores},
+                                    {"ConstrainDevices", cgroup.constrain_devices},
+                                    {"ConstrainRAMSpace", cgroup.constrain_ram},
+                                    {"ConstrainSwapSpace", cgroup.constrain_swap}})
+    if (is_set && !config.task_plugin.contains("task/cgroup"))
+      report.critical(key, "is not enforced without " + plugin + " in slurm.conf", key);
   needs("AllowedRAMSpace", cgroup.allowed_ram_percent != 100, cgroup.constrain_ram, ram);
   needs("AllowedSwapSpace", cgroup.allowed_swap_percent != 0, cgroup.constrain_swap, swap);
   needs("MaxRAMPercent", cgroup.max_ram_percent_of_node != 100, cgroup.constrain_ram || cgroup.constrain_swap, ram);

@@ -347,7 +347,7 @@ Result<FlurmConf> parse_flurm_conf(std::string_view text, const std::string& fil
   for (const char* key : {"BadNodes", "NodeCheck"}) {
     const auto has_key = [&](const Line& line) { return same_word(line.pairs[0].key, key); };
     if (const auto first = std::ranges::find_if(lines, has_key); std::ranges::count_if(lines, has_key) > 1)
-      Report{out, first->file, first->number}.warning(key, "is set more than once; only the last line counts");
+      Report{out, first->file, first->number}.critical(key, "is set more than once; write all of its options on one line");
   }
   apply_environment(environment, conf, out);
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);

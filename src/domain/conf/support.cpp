@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <numeric>
 #include <set>
 
@@ -146,6 +147,31 @@ void report_quoted_keys(std::string_view kind, const Line& line, std::vector<Dia
   }
 }
 
+/// People expect a second line with such a key to add to the first, which it replaces.
+constexpr std::string_view kListsOfRules =
+    "AccountingStorageEnforce,AccountingStorageTRES,AccountingStoreFlags,CliFilterPlugins,DenyAccounts,DenyQos,"
+    "JobSubmitPlugins,PrivateData,PrologFlags,TaskPlugin";
+
+/// An included file may replace a value on purpose.
+void report_replaced_rules(std::span<const Line> lines, std::vector<Diagnostic>& out) {
+  std::map<std::string, std::string_view> values;  // by key, and by file or record
+  for (const Line& line : lines)
+    for (const Pair& pair : line.pairs) {
+      if (!has_option(kListsOfRules, pair.key)) continue;
+      const int record = &pair == &line.pairs.front() ? 0 : line.number;
+      const std::string_view before =
+          std::exchange(values[fmt::format("{} {} {}", lower(pair.key), record, line.file)], pair.value);
+      std::set<std::string> kept{"0", "no"};
+      for (const std::string_view item : split_list(pair.value)) kept.insert(lower(item));
+      const auto items = split_list(before);
+      const auto lost = std::ranges::find_if(
+          items, [&](std::string_view item) { return !kept.contains(lower(item)) && !lower(item).ends_with("none"); });
+      if (lost != items.end() && !kept.contains("all"))
+        Report{out, line.file, line.number}.critical(
+            pair.key, fmt::format("is set more than once, so '{:.64}' is lost; write one list", *lost));
+    }
+}
+
 /// The items of a list, and the names of their members.
 std::string yaml_options(const Yaml& value) {
   std::string options = value.text;
@@ -188,6 +214,7 @@ void check_support(std::string_view kind, std::span<const Line> lines, std::vect
   for (const auto& [setting, line] : settings_in(kind, lines))
     if (setting.state > Setting::State::not_needed) report_setting(setting, {out, line->file, line->number});
   for (const Line& line : lines) report_quoted_keys(kind, line, out);
+  report_replaced_rules(lines, out);
 }
 
 void check_file_support(std::string_view kind, const std::string& path, const IncludeText& read,

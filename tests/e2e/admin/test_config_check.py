@@ -46,6 +46,28 @@ class ConfigCheck(unittest.TestCase):
         self.write("gres.conf", "Name=gpuu Count=2")
         self.expect(1, "gpuu is not in GresTypes")
 
+    def test_a_second_line_does_not_drop_a_rule(self):
+        for lines, status, pattern in (("PrivateData=jobs\nprivatedata=usage", 1, "slurm.conf:6: .*'jobs' is lost"),
+                                       ("PrivateData=jobs\nPrivateData=usage,Jobs", 0, "0 errors"),
+                                       ("TaskPlugin=task/none\nTaskPlugin=task/affinity", 0, "0 errors"),
+                                       ("PartitionName=a DenyQos=x DenyQos=y", 1, "'x' is lost"),
+                                       ("PartitionName=a DenyQos=x\nPartitionName=b DenyQos=y", 0, CLEAN)):
+            with self.subTest(lines):
+                self.write("slurm.conf", USUAL + lines)
+                self.expect(status, pattern)
+        self.write("flurm.conf", 'BadNodes="mode=act"\nBadNodes="max=1"')
+        self.expect(1, "BadNodes: is set more than once")
+        self.write("flurm.conf", "")
+        self.write("slurmdbd.conf", "PrivateData=jobs\nPrivateData=usage")
+        self.expect(1, "'jobs' is lost", "slurmdbd.conf")
+
+    def test_limits_need_the_cgroup_plugin(self):
+        self.write("slurm.conf", USUAL)
+        self.write("cgroup.conf", "ConstrainRAMSpace=yes")
+        self.expect(1, "ConstrainRAMSpace: is not enforced without TaskPlugin=task/cgroup")
+        self.write("flurm.conf", "WaivedSettings=ConstrainRAMSpace")
+        self.expect(0, "0 errors, 1 warning")
+
     def test_slurmdbd_conf(self):
         self.write("slurm.conf", USUAL)
         for line, status in (("PurgeJobAfter=1year", 1), ("ArchiveJobs=ye", 1), ("PrivateData=jbos", 1),

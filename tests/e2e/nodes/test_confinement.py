@@ -212,10 +212,9 @@ class Failures(CgroupTest):
             self.configure(RAM + "CgroupPlugin=disabled")
         self.assertIn("CgroupPlugin: is disabled, so the limits", self.c.log("flurmctld"))
 
-    def test_config_check_names_limits_without_their_plugin(self):
-        self.configure("ConstrainCores=yes AllowedSwapSpace=5", "TaskPlugin=task/affinity")
+    def test_config_check_names_settings_without_effect(self):
+        self.configure("AllowedSwapSpace=5", "TaskPlugin=task/affinity")
         report = self.c.run(self.c.bin + "/flurm", "config", "check", self.c.conf)
-        self.assertIn("ConstrainCores: has no effect without TaskPlugin=task/cgroup", report)
         self.assertIn("AllowedSwapSpace: has no effect without ConstrainSwapSpace=yes", report)
 
 
