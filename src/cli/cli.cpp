@@ -383,7 +383,9 @@ void migrate_commands(CLI::App& app, int& status) {
   active->add_option("--partitions", options.partitions, "partitions to assign to FLURM")->type_name("NAME,…");
   active->add_option("--nodes", options.nodes, "nodes to assign to FLURM (default: all nodes of the partitions)")
       ->type_name("LIST");
-  add("primary", "run all new jobs in FLURM; Slurm finishes its existing jobs");
+  for (auto* shared : {active, add("primary", "run all new jobs in FLURM; Slurm finishes its existing jobs")})
+    shared->add_flag("--separate-limits", options.separate_limits,
+                     "accept that each controller counts only its own jobs for licenses and limits");
   auto* take = add("standalone", "stop slurmctld, take over its jobs and serve on its port")->alias("take-over");
   take->add_flag("--address-moves", options.address_moves,
                  "slurmctld is on another host, and you will move its address here afterwards");

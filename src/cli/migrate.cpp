@@ -102,7 +102,8 @@ class Migrator {
                            {"partitions", options_.partitions},
                            {"nodes", options_.nodes},
                            {"release", release},
-                           {"address_moves", options_.address_moves ? "true" : "false"}};
+                           {"address_moves", options_.address_moves ? "true" : "false"},
+                           {"separate_limits", options_.separate_limits ? "true" : "false"}};
     FLURM_TRY(MigrationStatus now, insist([&] { return ask(back ? verb : "mode", arguments); }));
     for (const auto end = Clock::now() + kStepPatience; tell_news(now), now["/phase"] != "none";
          std::this_thread::sleep_for(100ms)) {

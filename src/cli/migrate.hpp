@@ -10,7 +10,7 @@ struct MigrateOptions {
   std::string config_file;  ///< empty: as for all commands
   std::string partitions, nodes, release;
   std::string start;  ///< a shell's command that starts slurmctld; empty: `slurmctld -R`
-  bool address_moves = false, json = false;
+  bool address_moves = false, separate_limits = false, json = false;
   bool force = false;  ///< do not compare `release` with the installed slurmctld
   bool offline = false;
   std::string index;  ///< of the last log entry that an offline rollback uses; empty: all

@@ -80,7 +80,8 @@ Result<migrate::Order> read_order(const std::string& what, const std::string& bo
   migrate::Order order{.partitions = arguments.text("partitions"),
                        .nodes = arguments.text("nodes"),
                        .release = arguments.text("release"),
-                       .address_moves = arguments.flag("address_moves")};
+                       .address_moves = arguments.flag("address_moves"),
+                       .separate_limits = arguments.flag("separate_limits")};
   if (what != "mode") return order;
   order.mode = state::migration_mode(arguments.text("mode"));
   if (!order.mode)

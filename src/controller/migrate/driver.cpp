@@ -185,6 +185,12 @@ Driver::Step Driver::check_fit(Order order) {
           Errc::einval,
           "a member of a federation cannot share its jobs between two controllers; use 'flurm migrate take-over'");
     if (const auto unreserved = check_unreserved(order); !unreserved) co_return unreserved;
+    const model::Settings& settings = state()->settings;
+    const bool has_limits = !settings.licenses.empty() || (settings.enforce & enforce_flag::limits) != 0;
+    if (has_limits && state()->migration.mode == Mode::shadow && !order.separate_limits)
+      co_return fail(Errc::einval,
+                     "licenses and limits could be used twice, because each controller counts only its own jobs; use "
+                     "'flurm migrate take-over', or accept that with --separate-limits");
     co_return clients_can_be_sent_on(*c_.config);
   }
   const Copy copy = *sight_.copy;

@@ -11,6 +11,7 @@ struct Order {
   std::string partitions, nodes;               ///< of mode active; both empty: as they were
   std::string release;                         ///< of a roll-back, "24.11"; empty: the one that the site had
   bool address_moves = false;                  ///< of a take-over: slurmctld's address will be made to lead to us
+  bool separate_limits = false;                ///< the site accepts that each controller counts only its own jobs
 };
 
 /// "24.11". Errors: einval.

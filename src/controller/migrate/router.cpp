@@ -128,7 +128,12 @@ io::Task<Answer> Router::beside_slurm(Call call) {
   if (matter == Whose::both_settings && !is_refusal(answer)) {
     auto relaying = relay(call);
     const Answer theirs = co_await relaying;
-    if (is_refusal(theirs)) log(Level::warn, "migration.not_done_in_slurm", {{"type", wire::msg_type_name(call.type)}});
+    if (!is_refusal(theirs)) co_return answer;
+    log(Level::warn, "migration.not_done_in_slurm", {{"type", wire::msg_type_name(call.type)}});
+    if (call.type == wire::MsgType::ACCOUNTING_UPDATE_MSG) co_return answer;  // or it would be applied here again
+    const wire::ReturnCode2 words{static_cast<std::uint32_t>(Errc::communications_connection),
+                                  "FLURM has made the change, but slurmctld refused it or did not respond"};
+    co_return ctld::answer(call, wire::MsgType::RESPONSE_SLURM_RC_MSG, words);
   }
   co_return answer;
 }

@@ -258,7 +258,7 @@ TEST(Handover, WritesWhatSlurmctldCountsOn) {
   EXPECT_EQ(job.steps.at(1).cpu_alloc_values, (std::vector<std::uint16_t>{1, 1}));
 }
 
-TEST(Handover, KeepsListsOfQosAndNodeCounts) {
+TEST(Handover, KeepsPortsAndListsOfQosAndNodeCounts) {
   Site before, after;
   const JobId id = before.submit();
   model::Job job = before.at(id);
@@ -266,11 +266,13 @@ TEST(Handover, KeepsListsOfQosAndNodeCounts) {
   request->qos = "high";
   request->qos_list = "high,low";
   request->node_counts = "1,3";
+  request->resv_port_cnt = 5;
   request->bitflags = 0;
   job.request = request;
   state::put_job(before.state, job);
   after.adopt(before.files());
   EXPECT_EQ(after.at(id).request->qos_list.str(), "high,low");
+  EXPECT_EQ(after.at(id).request->resv_port_cnt, 5);
   EXPECT_EQ(model::listed_node_counts(*after.at(id).request), model::listed_node_counts(*request));
 }
 

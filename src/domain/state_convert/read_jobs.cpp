@@ -156,6 +156,7 @@ Result<void> read_run(const Reading& in, const slurm::Job& s, state::AdoptedJob&
   if (!row) return job.state.finished() ? Result<void>{} : fail(row.error());
   model::Allocation allocation{row->shares, s.job_resrcs->nodes,
                                is_whole_node(s.job_resrcs->whole_node, in.out.protocol)};
+  allocation.resv_ports = s.resv_ports;
   std::ranges::sort(allocation.shares, {}, &model::NodeShare::node);
   job.allocation = std::make_shared<const model::Allocation>(std::move(allocation));
   job.next_step_node = s.job_resrcs->next_step_node_inx;

@@ -196,6 +196,7 @@ model::JobRequest read_request(Reading& in, const slurm::Job& s) {
   r.any_of_nodes = r.max_nodes != 0 && count_hosts(r.req_nodes).value_or(0) > r.max_nodes;
   r.shared = read_shared(d, in.out.protocol);
   r.batch = s.batch_flag != 0;
+  if (s.resv_port_cnt != 0) r.resv_port_cnt = s.resv_port_cnt;
   r.reboot = s.reboot == 0 ? 0 : in.config.reboot_program.empty() ? 2 : 1;
   r.warn_flags &= static_cast<std::uint16_t>(~kWarningSent);
   r.client_version = wire::supported(s.start_protocol_ver) ? s.start_protocol_ver : in.out.protocol;
@@ -214,7 +215,7 @@ void write_request(const Writing& to, const model::JobRequest& r, slurm::Job& s)
   s.lic_req = r.licenses;
   s.reboot = r.reboot != 0;
   s.limit_set.tres.resize(to.tres_count);
-  s.resv_port_cnt = kNoVal16;
+  s.resv_port_cnt = r.resv_port_cnt;
   d.oom_kill_step = r.oom_kill_step;
   d.min_cpus = r.min_cpus;
   d.max_cpus = r.max_cpus;

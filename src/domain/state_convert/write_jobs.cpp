@@ -115,6 +115,7 @@ void write_run(const Writing& to, const model::Job& ours, slurm::Job& s) {
   s.total_nodes = s.job_resrcs->nhosts;
   s.total_cpus = s.cpu_cnt = job.allocation->total_cpus();
   s.end_time_exp = job.end_time;
+  s.resv_ports = ours.allocation->resv_ports;
   s.start_protocol_ver = ctld::oldest_version(to.state, row.shares, s.start_protocol_ver);
   if (!job.other_partitions.empty()) s.partition += "," + job.other_partitions.str();
   if (!job.reservation.empty()) s.resv_name = job.reservation;

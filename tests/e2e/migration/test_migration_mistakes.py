@@ -88,6 +88,11 @@ class Mistakes(MigrationCase):
         site.migrate("take-over")
         self.finish(later)
 
+    def test_licenses_are_not_shared_unasked(self):
+        site = self.begin(SENT_ON + "\nLicenses=solver:1")
+        self.refused("--separate-limits", "active", "--partitions", "debug")
+        site.migrate("active", "--partitions", "debug", "--separate-limits")
+
     def test_offline_rollback_with_jobs_on_both_sides(self):
         site = self.begin(SENT_ON)
         site.migrate("active", "--partitions", "debug")
