@@ -29,6 +29,14 @@ class MemorySampling(unittest.TestCase):
             self.assertEqual(c.wait_end(exceeding, 90)["JobState"], "CANCELLED")
             self.assertEqual(c.wait_end(fitting, 90)["JobState"], "COMPLETED")
 
+            step = step.replace("perl -e '", "perl -e 'warn qq(up\\n); sleep 1 until -e q(grow); ") + " 2>>started"
+            exceeding = c.submit("--mem=170", script=f"{step} & {step}; wait".format(60, 60))
+            c.wait_text("started", "up\nup")
+            c.stop("n1")
+            c.start("n1")
+            c.run("touch", "grow")
+            self.assertEqual(c.wait_end(exceeding, 90)["JobState"], "CANCELLED")
+
 
 if __name__ == "__main__":
     main()

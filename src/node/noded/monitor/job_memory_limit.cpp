@@ -8,6 +8,7 @@
 #include "exec/cgroup_memory.hpp"
 #include "noded/context/confinement.hpp"
 #include "noded/launch_spec/step_plan.hpp"
+#include "noded/supervisors/adopted_step.hpp"
 
 namespace flurm::noded {
 
@@ -15,13 +16,18 @@ void JobMemoryLimit::enforce() {
   const conf::Config& config = node_.setup.config;
   // An expansion can add memory that the job's first credential does not show.
   if (!config.job_acct_gather_params.over_memory_kill || config.sched_params.permit_job_expansion) return;
-  for (const auto& [id, job] : node_.jobs.all()) {
-    if (job->terminating || job->running_steps() < 2 || !job->facts.credential) continue;
-    const std::uint64_t mib = job->reduced_memory_mib != 0
-                                  ? job->reduced_memory_mib
-                                  : job_memory_mib(*job->facts.credential, node_.setup.facts.node_name);
-    if (mib != 0 && checking_.insert(id).second) io::spawn(check_job(*this, job, mib << 20));
-  }
+  for (const auto& [id, job] : node_.jobs.all())
+    if (!job->terminating && job->running_steps() > 1 && checking_.insert(id).second) io::spawn(check_job(*this, job));
+}
+
+io::Task<std::uint64_t> JobMemoryLimit::limit_mib(NodeJobPtr job, exec::StepKey step) const {
+  const std::string& name = node_.setup.facts.node_name;
+  if (job->reduced_memory_mib != 0) co_return job->reduced_memory_mib;
+  if (job->facts.credential) co_return job_memory_mib(*job->facts.credential, name);
+  // An earlier daemon has started the job.
+  const auto socket = std::make_shared<AdoptedStep>(node_.loop, node_.setup.settings.spool_directory, name, step);
+  auto asking = socket->job_memory_mib();
+  co_return (co_await asking).value_or(0);
 }
 
 NodeJobPtr JobMemoryLimit::contained_job(std::uint32_t job_id) const {
@@ -60,12 +66,17 @@ Result<void> JobMemoryLimit::reduce(std::uint32_t job_id, std::uint64_t mib) {
   return {};
 }
 
-io::Task<void> JobMemoryLimit::check_job(JobMemoryLimit& self, NodeJobPtr job, std::uint64_t limit_bytes) {
+io::Task<void> JobMemoryLimit::check_job(JobMemoryLimit& self, NodeJobPtr job) {
   const Activity::Scope busy(self.node_.activity);
   std::vector<StepLink::Ptr> links;
   for (const auto& [id, link] : job->steps)
     if (!link->over()) links.push_back(link);
-  std::uint64_t used_bytes = 0;
+  std::uint64_t limit_bytes = 0, used_bytes = 0;
+  if (!links.empty()) {
+    auto asking = self.limit_mib(job, links.back()->state().key);
+    limit_bytes = co_await asking << 20;
+  }
+  if (limit_bytes == 0) links.clear();
   for (const StepLink::Ptr& link : links) {
     auto asking = link->ask(exec::StepFrame::query);
     const auto reply = co_await asking;

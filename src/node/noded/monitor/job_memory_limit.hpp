@@ -25,7 +25,9 @@ class JobMemoryLimit {
 
  private:
   NodeJobPtr contained_job(std::uint32_t job_id) const;
-  static io::Task<void> check_job(JobMemoryLimit& self, NodeJobPtr job, std::uint64_t limit_bytes);
+  /// 0: the job has no limit, or it is unknown. `step` is one of the job's.
+  io::Task<std::uint64_t> limit_mib(NodeJobPtr job, exec::StepKey step) const;
+  static io::Task<void> check_job(JobMemoryLimit& self, NodeJobPtr job);
 
   NodeContext& node_;
   Reporter& reporter_;

@@ -124,6 +124,14 @@ io::Task<Result<void>> AdoptedStep::meet() {
   co_return asked;
 }
 
+io::Task<Result<std::uint64_t>> AdoptedStep::job_memory_mib() {
+  std::uint64_t mib = 0;
+  auto asking = converse([](std::uint16_t) { return exec::values(SlurmRequest::memory_limits); },
+                         [&mib](ValueReader& in) { mib = in.value<std::uint64_t>(); });
+  if (auto asked = co_await asking; !asked) co_return fail(asked.error());
+  co_return mib;
+}
+
 // --- its end ------------------------------------------------------------------------------------------------------
 
 void AdoptedStep::watch(OnOver on_over) {

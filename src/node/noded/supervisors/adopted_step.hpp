@@ -34,6 +34,8 @@ class AdoptedStep final : public StepLink {
   io::Task<Result<exec::StepState>> attach(exec::StepClient client, std::uint32_t uid);
   /// Usage and number of tasks. Only where JobAcctGatherType is set.
   io::Task<Result<wire::JobStepStat>> usage();
+  /// The memory of the step's job on this node. A flurmstepd responds to this too.
+  io::Task<Result<std::uint64_t>> job_memory_mib();
   /// Nodes below this one in the step's tree have ended. False: it waits for them no more.
   io::Task<bool> take_completion(wire::StepComplete report);
   /// For its MPI plugin, which listens under `name` in the spool. uid: who sent it.
