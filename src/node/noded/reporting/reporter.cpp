@@ -266,7 +266,7 @@ io::Task<std::optional<std::uint32_t>> Reporter::report_step(NodeJobPtr job, wir
 
 io::Task<Result<std::uint32_t>> Reporter::pass_on(NodeJobPtr job, wire::StepComplete report) {
   ++job->reports;
-  const TimeS end = wire::delayed_end(report.jobacct, io::now());
+  const TimeS end = wire::delayed_end(report.jobacct, monotonic_now());
   auto delivering = step_reports_.deliver(std::move(report), end);
   auto code = co_await delivering;
   --job->reports;
