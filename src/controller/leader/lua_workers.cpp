@@ -56,11 +56,12 @@ io::Task<Result<void>> CompletionScript::record(ControllerContext& context, std:
   if (verdict)
     for (const jobsubmit::LogLine& each : verdict->log)
       log(lua_log_level(each), "jobcomp.said", {{"job_id", job->id.v}, {"text", each.text}});
-  if (!verdict || verdict->code != 0)
-    log(Level::error, "jobcomp.script_failed",
-        {{"job_id", job->id.v},
-         {"error",
-          verdict ? fmt::format("return code {}", static_cast<std::int32_t>(verdict->code)) : verdict.error().text}});
+  if (verdict && verdict->code == 0) co_return Result<void>{};
+  ++context.statistics.completions_lost;
+  log(Level::error, "jobcomp.script_failed",
+      {{"job_id", job->id.v},
+       {"error",
+        verdict ? fmt::format("return code {}", static_cast<std::int32_t>(verdict->code)) : verdict.error().text}});
   co_return Result<void>{};
 }
 
