@@ -22,7 +22,7 @@ std::string_view first_of(std::uint16_t type, std::initializer_list<Word> words)
   return {};
 }
 
-void set_cpu_bind(exec::Environment& env, std::uint16_t type, const std::string& list) {
+void set_cpu_bind(exec::Environment& env, std::uint16_t type, const std::string& text) {
   for (const char* name : {"SLURM_CPU_BIND", "SLURM_CPU_BIND_LIST", "SLURM_CPU_BIND_TYPE", "SLURM_CPU_BIND_VERBOSE"})
     env.unset(name);
   const std::string verbose = type & cpu_bind_verbose ? "verbose" : "quiet";
@@ -38,6 +38,8 @@ void set_cpu_bind(exec::Environment& env, std::uint16_t type, const std::string&
                                                 {cpu_bind_ldmap, "map_ldom:"},
                                                 {cpu_bind_ldmask, "mask_ldom:"}});
   const std::string kind = fmt::format("{}{}{}", unit, !unit.empty() && !mode.empty() ? "," : "", mode);
+  // For the modes without a list, srun sends the text of its option instead.
+  const std::string list = mode.ends_with(':') ? text : "";
   env.set("SLURM_CPU_BIND", kind.empty() ? verbose : fmt::format("{},{}{}", verbose, kind, list));
   env.set("SLURM_CPU_BIND_LIST", list);
   env.set("SLURM_CPU_BIND_TYPE", kind);
