@@ -20,7 +20,8 @@ std::uint64_t percent_of_mib(std::uint64_t mib, double percent) {
 /// Empty if the credential has no cores for this node (srun --no-allocate).
 Bitmap cpus_of(const wire::Cred& cred, const wire::Bits& cores, std::uint16_t core_spec, const NodeSetup& setup) {
   const auto range = node_cores(cred, setup.facts.node_name);
-  return range ? allocated_cpus(cores, *range, core_spec, shape_of(setup.hardware), setup.cpus) : Bitmap();
+  if (!range) return {};
+  return allocated_cpus(cores, *range, core_spec, shape_of(setup.hardware, setup.measured), setup.cpus);
 }
 
 std::string job_cgroup_name(const exec::StepLaunch& plan, std::uint64_t sluid, const conf::CgroupConf& cgroup,

@@ -68,7 +68,8 @@ Result<exec::ClockClaim> claim_cpu_clocks(const FrequencyRequest& request, const
   if (access("/sys/devices/system/cpu/cpu0/cpufreq/scaling_governor", W_OK) != 0)
     return fail(Errc::not_supported, "this node cannot change CPU frequencies");
   FLURM_TRY(const CoreRange range, node_cores(cred, setup.facts.node_name));
-  allocated_cpus(cores, range, cred.job_core_spec, shape_of(setup.hardware), setup.cpus).for_each([&](std::size_t cpu) {
+  const NodeShape shape = shape_of(setup.hardware, setup.measured);
+  allocated_cpus(cores, range, cred.job_core_spec, shape, setup.cpus).for_each([&](std::size_t cpu) {
     claim.devices.push_back(fmt::format("cpu{}", cpu));
   });
   return claim;

@@ -165,7 +165,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep&
   std::optional<Binding> binding;
   if (cores && setup.config.task_plugin.find("task/affinity") != std::string::npos) {
     auto bound =
-        bind_tasks(order, place.node_rank, *cores, shape_of(setup.hardware), setup.cpus,
+        bind_tasks(order, place.node_rank, *cores, shape_of(setup.hardware, setup.measured), setup.cpus,
                    {.block_by_default = (setup.config.select_type_param & cr_bit::core_default_dist_block) != 0,
                     .task_plugin_param = setup.config.task_plugin_param});
     if (!bound) {

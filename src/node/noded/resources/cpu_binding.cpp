@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
+#include <utility>
 
 #include "fmt/format.h"
 #include "model/step.hpp"
@@ -183,7 +184,7 @@ class Binder {
       if (!(type_ & cpu_bind_none)) return fail(Errc::node_cpu_bind, "Entire node must be allocated");
       return all_of_the_step();
     }
-    Binding binding{.type = type_, .list = order_.cpu_bind, .cpus = {}};
+    Binding binding{.type = type_, .list = order_.cpu_bind, .cpus = {}, .step_cpus = words(allowed)};
     if (by_list && !specialized) FLURM_TRY_VOID(stay_inside(allowed, binding));
     const std::vector<std::string_view> items = split(binding.list);
     for (std::size_t task = 0; task < tasks_; ++task) {
@@ -289,7 +290,10 @@ class Binder {
       threads_used_ = 1;
     }
     const std::size_t have = count(available_);
-    const bool too_few = have < tasks_ || (threads_used_ != 0 && have < cpus_per_task_ * (threads() / threads_used_));
+    const std::size_t usable = node_.usable_threads != 0 ? node_.usable_threads : threads();
+    const bool lacks_cores =
+        threads_used_ != 0 && usable <= threads() && have < cpus_per_task_ * (usable / threads_used_);
+    const bool too_few = have < tasks_ || lacks_cores;
     std::vector<Cpus> masks(tasks_, Cpus(size_));
     if (!too_few) cpus_per_task_ = std::min(cpus_per_task_, have / std::max<std::size_t>(tasks_, 1));
     if (too_few || !(block ? by_block(masks) : by_turns(masks, distribution))) {
@@ -427,12 +431,21 @@ class Binder {
 
 }  // namespace
 
-NodeShape shape_of(const Hardware& hardware) {
-  return {.cpus = hardware.cpus,
-          .sockets = hardware.sockets,
-          .cores_per_socket = hardware.cores_per_socket,
-          .threads_per_core = hardware.threads_per_core,
-          .usable_threads = hardware.usable_threads};
+NodeShape shape_of(const Hardware& registered, const std::optional<Hardware>& measured) {
+  NodeShape shape{.cpus = registered.cpus,
+                  .sockets = registered.sockets,
+                  .cores_per_socket = registered.cores_per_socket,
+                  .threads_per_core = registered.threads_per_core,
+                  .usable_threads = registered.usable_threads};
+  // A node that is described only by its CPU count has a socket for each CPU, and each is allocated by itself.
+  if (!measured || (shape.cpus == measured->cpus && shape.sockets == shape.cpus)) return shape;
+  const int cpus_per_core = shape.cpus / std::max(shape.sockets * shape.cores_per_socket, 1);
+  shape.cpus = static_cast<std::uint16_t>(measured->sockets * measured->cores_per_socket * cpus_per_core);
+  shape.sockets = measured->sockets;
+  shape.cores_per_socket = measured->cores_per_socket;
+  if (shape.threads_per_core != measured->threads_per_core)
+    shape.usable_threads = std::exchange(shape.threads_per_core, measured->threads_per_core);
+  return shape;
 }
 
 Bitmap allocated_cpus(const wire::Bits& allocated, const CoreRange& cores, std::uint16_t core_spec,
@@ -471,7 +484,7 @@ std::string bind_report(const Binding& binding, const std::string& node_name, st
   };
   const std::string_view name = name_in(kNames);
   const bool bound = name != "NONE" && name != "NULL";
-  const std::vector<std::uint64_t>& cpus = binding.cpus[local_id];
+  const std::vector<std::uint64_t>& cpus = name == "NONE" ? binding.step_cpus : binding.cpus[local_id];
   std::string mask;
   for (auto word = cpus.rbegin(); word != cpus.rend(); ++word) {
     if (mask.empty() && *word == 0) continue;

@@ -1,6 +1,7 @@
 // noded/resources/cpu_binding.hpp — task/affinity: which CPUs each task of a step runs on.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,13 +22,15 @@ struct CpuMap {
 /// Errors: io.
 Result<CpuMap> detect_cpus(bool efficiency_cores);
 
-/// The node as Slurm was told it is, which may be more or less than the machine.
+/// The topology by which cores are mapped to CPUs. If `cpus` equals the core count, a task gets one thread of each.
 struct NodeShape {
   std::uint16_t cpus = 1, sockets = 1, cores_per_socket = 1, threads_per_core = 1;
   std::uint16_t usable_threads = 0;  ///< see Hardware
 };
 
-NodeShape shape_of(const Hardware& hardware);
+/// `registered` differs from `measured` with config_overrides. Cores are those of the machine even then, so that a node
+/// that is described with fewer threads does not put two of its cores on one real core.
+NodeShape shape_of(const Hardware& registered, const std::optional<Hardware>& measured);
 
 /// The CPUs, by the system's numbers, of this node's part of a credential's core bitmap. core_spec: the job's.
 Bitmap allocated_cpus(const wire::Bits& allocated, const CoreRange& cores, std::uint16_t core_spec,
@@ -43,6 +46,7 @@ struct Binding {
   std::uint16_t type = 0;
   std::string list;
   std::vector<std::vector<std::uint64_t>> cpus;  ///< by local id, as TaskLaunch::cpus; empty ones are not bound
+  std::vector<std::uint64_t> step_cpus = {};     ///< reported for the tasks that are not bound
 };
 
 /// Asked for by --cpu-bind, or found by Slurm's rules: by sockets, cores or threads where the tasks are as many as

@@ -122,6 +122,35 @@ TEST(CpuBinding, a_machine_smaller_than_its_description) {
   EXPECT_EQ(bound(step(3, kAll), {}, machine), "0x3");
 }
 
+TEST(CpuBinding, a_node_described_with_one_thread_per_core) {
+  Hardware measured;
+  measured.cpus = 16;
+  measured.sockets = 2;
+  measured.cores_per_socket = 4;
+  measured.threads_per_core = 2;
+  Hardware overridden = measured, detected = measured;
+  overridden.cpus = 8;
+  overridden.threads_per_core = detected.usable_threads = 1;
+  for (const Hardware& registered : {overridden, detected}) {
+    Machine machine;
+    machine.shape = shape_of(registered, measured);
+    EXPECT_EQ(bound(step(2, {0, 1}), {}, machine), "0x0001,0x0002") << "each task has a core of its own";
+    wire::LaunchTasks order = step(1, {5});
+    order.threads_per_core = 1;
+    EXPECT_EQ(bound(order, {}, machine), "0x0020") << "--hint=nomultithread";
+  }
+}
+
+TEST(CpuBinding, report_of_tasks_that_are_not_bound) {
+  wire::LaunchTasks order = step(2, kAll);
+  order.cpu_bind_type = cpu_bind_verbose | cpu_bind_none;
+  const Machine machine;
+  const auto binding = bind_tasks(order, 0, {.first = 0, .count = 8, .sockets = 2, .cores_per_socket = 4},
+                                  machine.shape, machine.map, {});
+  ASSERT_TRUE(binding);
+  EXPECT_EQ(bind_report(*binding, "n1", 7, 1), "cpu-bind=NONE - n1, task  7  1 [{}]: mask 0xFFFF");
+}
+
 TEST(CpuBinding, report) {
   wire::LaunchTasks order = step(2, kAll);
   order.cpu_bind_type = cpu_bind_verbose;
