@@ -42,6 +42,23 @@ void pack_counts(const std::map<Id, rpc::Count>& counts, Ids& ids, std::vector<s
   }
 }
 
+/// Since 23.11 the plugins that do nothing no longer exist, and their keys are shown without a value.
+/// Source: slurm 24.11 and 26.05 src/common/read_config.c.
+void show_current_plugins(wire::SlurmConf& info, std::uint16_t version) {
+  if (info.job_comp_type == "jobcomp/none") info.job_comp_loc.clear();
+  for (std::string* plugin :
+       {&info.accounting_storage_type, &info.acct_gather_energy_type, &info.acct_gather_filesystem_type,
+        &info.acct_gather_interconnect_type, &info.acct_gather_profile_type, &info.job_acct_gather_type,
+        &info.job_comp_type, &info.mcs_plugin, &info.mpi_default, &info.namespace_plugin, &info.preempt_type,
+        &info.switch_type, &info.task_plugin}) {
+    if (*plugin == "none" || (plugin->ends_with("/none") && !plugin->contains(','))) plugin->clear();
+  }
+  if (info.topology_plugin == "topology/none")
+    info.topology_plugin = version >= wire::v25_05 ? "topology/flat" : "topology/default";
+  if (info.hash_plugin.empty()) info.hash_plugin = "hash/k12";
+  if (info.tls_type.empty()) info.tls_type = "tls/none";
+}
+
 }  // namespace
 
 wire::StatsResponse statistics(const Controller& c) {
@@ -121,6 +138,7 @@ Answer build_info_reply(Controller& c, const Call& call) {
   wire::SlurmConf info = build_info(*c.config, facts);
   if (call.version < wire::v23_02 && info.gpu_freq_def.empty()) info.gpu_freq_def = "high,memory=high";  // as 22.05 shows
   if (call.version >= wire::v23_02) info.accounting_storage_tres = with_gpu_tres(info.accounting_storage_tres);
+  if (call.version >= wire::v23_11) show_current_plugins(info, call.version);
   if (state->settings.accounting) {
     info.max_dbd_msgs = max_dbd_msgs(*c.config);
     info.accounting_storage_tres = in_order_of_ids(*state->books, info.accounting_storage_tres);
