@@ -131,9 +131,11 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
                 script_bytes_max);
   FLURM_TRY_VOID(
       model::check_length("command line", desc.submit_line.value_or(""), config.sched_params.max_submit_line_size));
-  // Clients derive such a node count from --gpus.
-  if (desc.num_tasks != 0 && desc.min_nodes != kNoVal32 && desc.num_tasks < desc.min_nodes && !desc.tres_per_job)
+  const bool lacks_tasks = desc.num_tasks != 0 && desc.min_nodes != kNoVal32 && desc.num_tasks < desc.min_nodes;
+  const auto too_few_tasks = [&] {
     return fail(Errc::bad_task_count, "{} tasks cannot run on {} nodes", desc.num_tasks, desc.min_nodes);
+  };
+  if (lacks_tasks && !desc.tres_per_job) return too_few_tasks();
   if (batch && desc.script && desc.environment.empty()) return fail(Errc::environment_missing);
   if (desc.bitflags & model::job_bit::expedited_requeue && !config.slurmctld_params.enable_expedited_requeue)
     return fail(Errc::not_supported, "--requeue=expedite needs SlurmctldParameters=enable_expedited_requeue");
@@ -149,6 +151,8 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   FLURM_TRY(job.request, job_request(desc, state.settings, &first));
   model::JobRequest& request = job.request;
   request.client_version = from.version;
+  // Clients derive such a node count from --gpus. It is accepted only from those that compute all counts themselves.
+  if (lacks_tasks && model::follows(request, model::ClientRule::derives_request_counts)) return too_few_tasks();
   request.any_reservation = model::follows(request, model::ClientRule::root_uses_any_reservation) &&
                             (request.user_id == 0 || request.user_id == state.settings.slurm_user);
   if (model::follows(request, model::ClientRule::shows_script_path) && !desc.argv.empty())

@@ -22,9 +22,29 @@ GPUS = ("--gpus=4", "--gpus=3", "--gpus-per-node=2", "--gpus-per-task=1", "--gpu
 SIZES = ("", "-n1", "-n4", "-N2", "-N2-3", "-N2 -n4", "--ntasks-per-node=2")
 PAIRS = [f"{a} {b}" for a, b in itertools.combinations(GPUS, 2) if a.split("=")[0] != b.split("=")[0]]
 GPU_OPTIONS += [f"{gpus} {size}".strip() for gpus in (*GPUS, *PAIRS) for size in SIZES]
-# Slurm 22.05 refuses these (docs/reference/differences.md).
-OURS = {"--gpus-per-task=1 --gpus-per-socket=1 --sockets-per-node=2 -n4": "using 4 processors on nodes n[1-2]",
-        "--gpus-per-task=2 --gpus-per-socket=2 --sockets-per-node=1 -n4": "using 4 processors on nodes n[1-2]"}
+# Our CPUs and nodes where Slurm 24.11 has others (docs/reference/differences.md).
+SOCKET = "--gpus-per-socket=2 --sockets-per-node=1"
+OURS = {
+    # It rejects these, although an allocation satisfies all their options.
+    "--gpus-per-node=2 --gpus-per-task=1 -N2": (4, "n[1-2]"),
+    "--gpus-per-task=1 --gres=gpu:2 -N2": (4, "n[1-2]"),
+    f"--gpus-per-task=1 {SOCKET} -N2": (2, "n[1-2]"),
+    "--gpus-per-task=1 --gpus-per-socket=1 --sockets-per-node=2 -n4": (4, "n[1-2]"),
+    f"--gpus-per-task=2 {SOCKET} -n4": (4, "n[1-2]"),
+    **{f"--gpus=3 --ntasks-per-gpu=2 {size}": (6, "n[1-2]") for size in ("-N2", "-N2 -n4")},
+    # It allocates more than two CPUs for each GPU.
+    **{f"--gpus={gpus} --cpus-per-gpu=2 {size}": (2 * gpus, "n[1-2]")
+       for gpus in (3, 4) for size in ("-N2", "-N2-3", "-N2 -n4")},
+    "--gpus-per-task=1 --cpus-per-gpu=2 -N2 -n4": (8, "n[1-2]"),
+    **{f"{SOCKET} --cpus-per-gpu=2{size}": (4, "n1") for size in ("", " -n1", " -n4", " --ntasks-per-node=2")},
+    **{f"{SOCKET} --cpus-per-gpu=2 {size}": (8, "n[1-2]") for size in ("-N2", "-N2 -n4")},
+    f"{SOCKET} --cpus-per-gpu=2 -N2-3": (12, "n[1-3]"),
+    # It allocates CPUs only for the tasks of two of the three nodes.
+    "--gpus-per-node=2 --ntasks-per-gpu=2 -N2-3": (12, "n[1-3]"),
+    "--ntasks-per-gpu=2 --gres=gpu:2 -N2-3": (12, "n[1-3]"),
+}
+# These have more nodes than tasks. 24.11 rejects them too, but our message is that of 26.05.
+TOO_FEW_TASKS = "--gpus=4 --gpus-per-node=2 -n1", "--gpus=4 --gres=gpu:2 -n1"
 
 
 class Placement(Compared):
@@ -40,7 +60,11 @@ class Placement(Compared):
 
         for options in GPU_OPTIONS:
             ours, theirs = (given(c, options) for c in self.both)
-            self.same(options, ours, [OURS[options]] if options in OURS else theirs)
+            if options in OURS:
+                theirs = ["using %d processors on nodes %s" % OURS[options]]
+            elif options in TOO_FEW_TASKS:
+                theirs = "allocation failure: Task count specification invalid\n"
+            self.same(options, ours, theirs)
 
     def test_batch_features_and_overcommit(self):
         for c in self.both:
