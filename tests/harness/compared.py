@@ -82,6 +82,8 @@ DIFFERENT = {
         "SLURM_CONF": "path", "AuthInfo": "path", "SlurmctldLogFile": "path", "SlurmctldPidFile": "path",
         "SlurmdLogFile": "path", "SlurmdPidFile": "path", "SlurmdSpoolDir": "path", "StateSaveLocation": "path",
         "SlurmctldPort": "port",
+        "SLURM_VERSION": "FLURM names its own maintenance release",
+        "TreeWidth": "FLURM keeps the default of 22.05",
         "PowerPlugin": "an empty text and none are one in FLURM",
         **{"PMIx" + key: "settings of Slurm's plugin mpi/pmix, where libpmix is installed" for key in (
             "CliTmpDirBase", "CollFence", "Debug", "DirectConn", "DirectConnEarly", "DirectConnUCX", "DirectSameArch", "Env",

@@ -146,7 +146,6 @@ HELD = """
 --wait-all-nodes=1
 --wait-all-nodes=0
 --reboot
---power=level
 -J a-name
 --job-name=
 --comment=words
@@ -245,8 +244,8 @@ ALLOWED = {
     "-n 100": {"Reason": LATER},
     "-p short -t 31": {"Reason": LATER},
     "--dependency=singleton -J name": {"Dependency": UNTESTED},
-    "--power=level": {"Power": "there are no power plugins"},
-    **{line: dict.fromkeys(("CpusPerTres", "MemPerTres", "TRES", "MinMemoryCPU", "MinMemoryNode", "NumNodes", "CPUs/Task"),
+    **{line: dict.fromkeys(("CpusPerTres", "MemPerTres", "ReqTRES", "MinMemoryCPU", "MinMemoryNode", "MinMemoryTRES",
+                            "NumNodes", "CPUs/Task"),
                            "Slurm fills in the partition's defaults for gpus when it looks for nodes")
        for line in ("-p gpus --gpus=1", "-p gpus --gpus=1 --mem=100", "-p gpus --gres=gpu:2 -c 1", "-p gpus --gpus-per-task=1 -n 2")},
     "-q normal": {"QOS": "without accounting Slurm shows no QOS"},
@@ -287,7 +286,7 @@ class EveryOption(Compared):
         for line in lines:
             with self.subTest(options=line):
                 said, jobs = self.submit(line.split() + more)
-                if ignored := re.match("--(power|network|wait-all-nodes=N)", line.replace("=0", "=N")):
+                if ignored := re.match("--(network|wait-all-nodes=N)", line.replace("=0", "=N")):
                     said[1] = (said[1][0], f"{said[1][1]}sbatch: warning: not implemented, and ignored: {ignored[0]}\n")
                 self.assertEqual(said[0], said[1], "what sbatch says")
                 if jobs[0]:

@@ -86,7 +86,7 @@ class RawRequests(ClusterTest):
         wait_for(lambda: self.c.try_run("test", "-e", "up").returncode == 0, 30, "the step")
         self.kill(job, KILL_NO_SIG_FAIL, step=0)
         self.c.wait_state(job, "COMPLETED")
-        self.assertEqual(self.c.run("squeue", "-htall", "-j", job, "-Oderivedec").strip(), "0")
+        self.assertEqual(self.c.run("squeue", "-htall", "-j", job, "-Oderivedec").strip(), "0:0")
 
     def test_kill_steps_only(self):
         job = self.c.submit("-osteps", "--wrap=srun sh -c 'echo up; exec sleep 600'; true")

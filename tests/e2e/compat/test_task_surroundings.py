@@ -39,6 +39,7 @@ class SameAsSlurmd(unittest.TestCase):
         text = text.replace(c.folder, "FOLDER")
         text = re.sub(r"PMI_(FD|JOBID)=.*", r"PMI_\1=N", text)
         text = re.sub(r"(COMM_PORT|TASK_PID|JOB_ID|JOBID|LAUNCHER_PORT|PTY_PORT)=\d+", r"\1=N", text)
+        text = re.sub(r"(JOB_START_TIME|JOB_END_TIME)=\d+", r"\1=N", text)
         text = re.sub(r"(WORKING_CLUSTER=local:[^:]*:)\d+", r"\1P", text)
         text = re.sub(r"slurmstepd(-n\d)?:", "slurmstepd:", text)
         # Whether the job before has left its nodes yet.

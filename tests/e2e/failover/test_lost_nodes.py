@@ -56,7 +56,7 @@ class LostTest(StepTest):
 
 
 class Down(LostTest):
-    """The administrator, or the controller, sets a node down."""
+    """The administrator, or the controller, sets a node down. srun exits with 1 after any node failure."""
 
     def test_srun_ends_with_its_job(self):
         srun = self.start("srun", "-w", "n[1-2]", "-l", "sh", "-c", RUN)
@@ -67,9 +67,9 @@ class Down(LostTest):
         # srun says the first only if it hears of the end before its tasks have ended.
         self.assertRegex(out, "Job step aborted|Force Terminated")
         self.assertRegex(out, r"STEP \d+\.0 ON n1 CANCELLED AT \S+ DUE TO NODE FAILURE, SEE SLURMCTLD LOG FOR DETAILS")
-        self.assertEqual(srun.returncode, 143, out)
+        self.assertEqual(srun.returncode, 1, out)
         record = self.c.wait_end(self.last_job())
-        self.assertEqual((record["JobState"], record["Reason"], record["ExitCode"]), ("NODE_FAIL", "NodeDown", "0:15"))
+        self.assertEqual((record["JobState"], record["Reason"], record["ExitCode"]), ("NODE_FAIL", "NodeDown", "0:1"))
 
     def test_srun_goes_on_with_no_kill(self):
         srun = self.start("sh", "-c", """exec srun -v --no-kill -w n[1-2] -l sh -c '
@@ -87,7 +87,7 @@ class Down(LostTest):
         self.assertIn("srun: error: Node failure on n2", out)
         self.assertIn("0: end", out)
         self.assertNotIn("1: end", out)
-        self.assertEqual(srun.returncode, 137, out)
+        self.assertEqual(srun.returncode, 1, out)
         record = self.c.wait_end(self.last_job())
         self.assertEqual((record["JobState"], record["ExitCode"], record["NodeList"]), ("FAILED", "0:9", "n1"))
 
@@ -109,7 +109,7 @@ class Down(LostTest):
         out = self.output_of(salloc)
         self.assertIn("salloc: error: Node failure on n2", out)
         self.assertIn("srun: error: n1: task 0: Killed", out)
-        self.assertIn("code 137", out)
+        self.assertIn("code 1\n", out)
         self.assertIn("then n1\ncode 0", out)
         self.assertEqual(salloc.returncode, 0, out)
         record = self.c.wait_end(self.last_job())
@@ -129,7 +129,7 @@ class Down(LostTest):
         out = self.c.read("batch.out")
         self.assertIn("srun: error: Node failure on n2", out)
         self.assertIn("0: end", out)
-        self.assertIn("code 137", out)
+        self.assertIn("code 1\n", out)
 
     def test_sbatch_ends(self):
         job = self.c.submit("--no-requeue", "-w", "n[1-2]", "-o", "batch.out", script=f"srun -l sh -c '{RUN}'")
@@ -137,7 +137,7 @@ class Down(LostTest):
         self.lose("n2")
         record = self.c.wait_end(job)
         self.assertEqual(record["JobState"], "NODE_FAIL")
-        self.assertIn(record["ExitCode"], ("0:15", "143:0"))  # of the shell, or of its srun
+        self.assertEqual(record["ExitCode"], "0:1")
         self.assertRegex(self.c.read("batch.out"), r"JOB \d+ ON n1 CANCELLED AT \S+ DUE TO NODE FAILURE")
 
     def test_sbatch_starts_over(self):

@@ -5,6 +5,7 @@ import socket
 import time
 
 from harness.cluster import ClusterTest, main, wait_for
+from harness.slurm_site import RELEASE
 
 
 def seconds_of(moment):
@@ -111,7 +112,9 @@ class Arrays(ClusterTest):
 
     def test_throttle(self):
         job = self.c.submit("--array=0-5%2", "--wrap", "sleep 0.4; until [ -e throttle.go ]; do sleep 0.1; done")
-        self.c.run("scontrol", "update", f"jobid={job}_5", "arraytaskthrottle=6")  # the array's, not a task's
+        # The throttle belongs to the array. For a task, 22.05 ignores the update and later releases reject it.
+        update = self.c.try_run("scontrol", "update", f"jobid={job}_5", "arraytaskthrottle=6")
+        self.assertEqual(update.returncode, 0 if RELEASE == "22.05" else 1, update.stderr)
         wait_for(lambda: len(self.c.squeue("%i", "-t", "R")) >= 2, 20, "two running tasks")
         most = len(self.c.squeue("%i", "-t", "R"))
         self.c.run("touch", "throttle.go")
@@ -174,6 +177,8 @@ class Dependencies(ClusterTest):
 
 
 class Control(ClusterTest):
+    extra = "PriorityType=priority/basic\n"  # without weights, priority/multifactor gives every job the priority 1
+
     def test_hold_and_release(self):
         job = self.c.submit("--hold")
         self.c.wait_reason(job, "JobHeldUser")

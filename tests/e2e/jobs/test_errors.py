@@ -126,7 +126,7 @@ class Refusals(ClusterTest):
         limits = "Requested partition configuration not available now"
         for words, answer in (
                 ("numcpus=100", limits),
-                ("numnodes=2-1", "Node count specification invalid"),
+                ("numnodes=0", "Node count specification invalid"),
                 ("timemin=20", "Invalid time-min specification (exceeds job's time or other limits)"),
                 ("partition=shut", "Required partition not available (inactive or drain)"),
                 ("prefer=nofeature", "Invalid preferred feature specification"),
@@ -142,12 +142,11 @@ class Refusals(ClusterTest):
                 job = self.c.submit("--hold", "-t", "10")
                 self.assertEqual(self.c.refused("scontrol", "update", f"jobid={job}", words).strip(), f"{answer} for job {job}")
                 self.c.run("scancel", job)
-        for words, field, value in (("timelimit=90", "TimeLimit", "01:30:00"),
-                                    ("arraytaskthrottle=2", "JobState", "PENDING")):
-            with self.subTest(words=words):
-                job = self.c.submit("--hold", "-t", "10")
-                self.c.run("scontrol", "update", f"jobid={job}", words)
-                self.assertEqual(self.c.job(job)[field], value)
+        job = self.c.submit("--hold", "-t", "10")
+        self.assertIn(f"Requested operation not supported on this system for job {job}",
+                      self.c.refused("scontrol", "update", f"jobid={job}", "arraytaskthrottle=2"))
+        self.c.run("scontrol", "update", f"jobid={job}", "timelimit=90")
+        self.assertEqual(self.c.job(job)["TimeLimit"], "01:30:00")
 
     @unittest.skipUnless(is_root(), "needs a second user")
     def test_updates_by_the_owner_and_by_a_stranger(self):
@@ -184,13 +183,10 @@ class LimitsNotEnforced(ClusterTest):
 
     def test_reasons(self):
         jobs = [(self.c.submit(*options.split()), options, reason) for options, reason in (
-            ("-N9", "PartitionNodeLimit"),
-            ("-n100", "PartitionConfig"),
             ("-N2 -p half", "PartitionNodeLimit"),
             ("-N1-1 -p pair", "PartitionNodeLimit"),
             ("-N5 -p half,pair", "PartitionNodeLimit"),
             ("-t 90", "PartitionTimeLimit"),
-            ("-c9 -t 90", "PartitionTimeLimit"),
             ("-t 40 -p half", "PartitionTimeLimit"),
             ("--mem=2000 -p mem", "MaxMemPerLimit"),
             ("--mem-per-cpu=600 -c2 -p mem", "MaxMemPerLimit"),
@@ -201,10 +197,10 @@ class LimitsNotEnforced(ClusterTest):
                 self.c.wait_reason(job, reason)
                 self.assertEqual(self.c.job(job)["StartTime"], "Unknown")
         self.c.run("scontrol", "update", "partition=debug", "MaxTime=120")
-        self.c.wait_state(jobs[5][0], "COMPLETED", seconds=70)
+        self.c.wait_state(jobs[3][0], "COMPLETED", seconds=70)
 
     def test_what_no_node_can_do_is_refused(self):
-        for options in ("-c9", "-c9 -p down", "-n100 -p debug,half", "-w n2 -p half"):
+        for options in ("-N9", "-n100", "-c9", "-c9 -t 90", "-c9 -p down", "-n100 -p debug,half", "-w n2 -p half"):
             with self.subTest(options=options):
                 self.assertEqual(sbatch_errors(self.c, *options.split())[-1],
                                  "Batch job submission failed: Requested node configuration is not available")

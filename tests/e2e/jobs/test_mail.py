@@ -30,6 +30,7 @@ class Mails(Compared):
                 return list(Path(c.work).glob(name + ".*.mail"))
             wait_for(lambda: len(files()) >= count, seconds, f"{count} mails")
             texts = (re.sub(r"00:0\d:\d\d", "TIME", file.read_text().replace(c.work, "WORK")) for file in files())
+            texts = (re.sub(r"(?m)(?<=_TIME=)[1-9]\d{9}$", "MOMENT", text) for text in texts)
             mails = (dict(re.findall(r"^(S\w+|TO)=(.*)", text, re.M)) for text in texts)
             both.append(sorted(mails, key=lambda mail: mail["SUBJECT"]))
         self.assertEqual(len(both[0]), count)

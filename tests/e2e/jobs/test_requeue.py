@@ -58,17 +58,19 @@ class Requeue(ClusterTest):
         self.assertIn("4242_1: Invalid job id specified", self.c.refused("scontrol", "requeue", "4242_1"))
 
     def test_exit_codes(self):
-        again, held, over = (self.c.submit("--no-requeue", "--wrap", f"exit {code}") for code in (11, 4, 5))
+        again, held, over = (self.c.submit("--wrap", f"exit {code}") for code in (11, 4, 5))
+        exempt = [self.c.submit("--no-requeue", "--wrap", f"exit {code}") for code in (11, 4)]
         self.c.wait_reason(again, "BeginTime", seconds=30)
         self.assertEqual(self.c.job(again)["Restarts"], "1")
         record = self.c.wait_state(held, "SPECIAL_EXIT")
         self.assertEqual((record["Reason"], record["Priority"]), ("JobHeldUser", "0"))
-        self.c.wait_state(over, "FAILED")
+        for job in (over, *exempt):
+            self.c.wait_state(job, "FAILED")
 
     def test_ended_by_a_signal(self):
         job = self.c.submit("--wrap", "kill -9 $$")
         record = self.c.wait_state(job, "FAILED")
-        self.assertEqual((record["Reason"], record["ExitCode"]), ("JobLaunchFailure", "0:9"))
+        self.assertEqual((record["Reason"], record["ExitCode"]), ("RaisedSignal:9(Killed)", "0:9"))
 
     def test_what_a_cancelled_job_waited_for(self):
         job = self.c.submit("--hold")
@@ -86,7 +88,11 @@ class Requeue(ClusterTest):
         self.c.wait_reason(waits, "DependencyNeverSatisfied", seconds=70)
 
     def test_deadline(self):
-        late = self.c.submit("--deadline=now+1minutes", "-t", "10")
+        self.assertIn("Requested time limit is invalid",
+                      self.c.refused("sbatch", "--deadline=now+1minutes", "-t", "10", "--wrap", "true"))
+        late = self.c.submit("--deadline=now+5minutes", "-t", "1", "--hold")
+        self.c.run("scontrol", "update", f"jobid={late}", "timelimit=10")
+        self.c.try_run("scontrol", "release", late)  # it may have ended already
         record = self.c.wait_state(late, "DEADLINE", seconds=70)
         self.assertEqual((record["Reason"], record["ExitCode"]), ("DeadLine", "0:1"))
         job = self.c.submit("--deadline=now+601")

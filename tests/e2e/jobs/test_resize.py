@@ -64,7 +64,7 @@ class Shrink(ResizeTest):
         before = self.show(job)
         self.assertIn(INVALID_COUNT, self.refused(job, "NumNodes=4"))
         self.assertIn(INVALID_COUNT, self.refused(job, "NumNodes=0"))
-        self.assertIn(NOT_PENDING, self.refused(job, "NumNodes=2-2"))
+        self.assertIn(NOT_PENDING, self.refused(job, "NumNodes=1-2"))
         self.assertIn(NOT_PENDING, self.refused(job, "NumTasks=2"))
         self.assertIn(INVALID_NAME, self.refused(job, "NodeList=n[2-3]"))  # without the node of the script
         self.assertIn(INVALID_NAME, self.refused(job, "ReqNodeList=n[1,4]"))
@@ -74,10 +74,11 @@ class Shrink(ResizeTest):
         self.assertNotIn("ResizeTime", self.show(job))
         self.update(job, "NumNodes=2")
         after = self.show(job)
+        rewritten = {"NumTasks", "ReqTRES"} if SLURMCTLD else set()  # it overwrites the request
         self.assertEqual({name for name in before if before[name] != after.get(name)} - {"RunTime", "LastSchedEval"},
-                         {"NodeList", "NumNodes", "NumCPUs", "TRES"})
+                         {"NodeList", "NumNodes", "NumCPUs", "AllocTRES"} | rewritten)
         self.assertEqual(set(after) - set(before), {"ResizeTime"} | ({"DerivedExitCode"} & set(after)))
-        self.assertEqual((after["NodeList"], after["NumNodes"], after["NumCPUs"], after["TRES"]),
+        self.assertEqual((after["NodeList"], after["NumNodes"], after["NumCPUs"], after["AllocTRES"]),
                          ("n[1-2]", "2", "5", "cpu=5,mem=1280M,node=2,billing=5"))
         self.assertTrue(self.idle("n3"))
         self.assertEqual(self.c.squeue("%N %D %C"), [["n[1-2]", "2", "5"]])
@@ -175,7 +176,7 @@ class Expand(ResizeTest):
         self.assertIn("export SLURM_JOB_NUM_NODES=0\n", self.c.read(f"slurm_job_{second}_resize.sh"))
         self.assertEqual(self.c.state(second), "COMPLETED")
         record = self.show(job)
-        self.assertEqual((record["NodeList"], record["NumNodes"], record["NumCPUs"], record["TRES"], record["Licenses"]),
+        self.assertEqual((record["NodeList"], record["NumNodes"], record["NumCPUs"], record["AllocTRES"], record["Licenses"]),
                          ("n[1-2]", "2", "4", "cpu=4,mem=1G,node=2,billing=4", "lic:3"))
         self.assertEqual(self.show(second)["Licenses"], "(null)")
         self.assertIn("Used=3 ", self.c.run("scontrol", "show", "licenses", "lic"))

@@ -47,7 +47,7 @@ class WhoStartedIt(unittest.TestCase):
         small = c.submit("-n1", "-t", "2", "-o", "/dev/null", "--wrap", "sleep 1000")
         c.wait_state(small, "RUNNING")
         self.assertEqual((self.shown(first), self.shown(small)), ("Main", "Backfill"))
-        self.assertEqual((self.flags(first), self.flags(small)), ("SchedMain,StartRecieved", "SchedBackfill,StartRecieved"))
+        self.assertEqual((self.flags(first), self.flags(small)), ("SchedMain,StartReceived", "SchedBackfill,StartReceived"))
         wait_for(lambda: self.shown(big) == "Backfill", 20, "the plan for the big job")
         told = self.sdiag()
         for words in ("Total backfilled jobs (since last slurm start)", "Total backfilled jobs (since last stats cycle start)"):
@@ -87,7 +87,7 @@ class WhoStartedIt(unittest.TestCase):
     def test_an_allocation_starts_as_it_is_submitted(self):
         self.c.run("salloc", "-n1", "-J", "room", "true")
         job = wait_for(lambda: self.c.sacct("-a", "--name=room", "-X", "-S", "now-1hour"), 20, "its record")[0]["JobID"]
-        self.assertEqual(self.flags(job), "SchedSubmit,StartRecieved")
+        self.assertEqual(self.flags(job), "SchedSubmit,StartReceived")
 
     def test_one_that_starts_again(self):
         again = self.c.submit("--requeue", "-o", "/dev/null", "--wrap", "sleep 1000")

@@ -73,7 +73,7 @@ class BackfillPolicy(unittest.TestCase):
 
     def test_bf_hetjob_immediate(self):
         """The job is ordered by its component with the lowest priority."""
-        with Busy("bf_hetjob_immediate", held=("-c4", "-t600"), nodes=2) as c:
+        with Busy("bf_hetjob_immediate\nPriorityType=priority/basic", held=("-c4", "-t600"), nodes=2) as c:
             job = c.planned("-c4", "-t60", "-wn1", ":", "-c4", "-t60")
             c.run("scontrol", "update", f"job={job}+1", "priority=1")
             c.running("-t700")

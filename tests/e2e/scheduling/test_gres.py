@@ -41,8 +41,8 @@ class Choice(GresTest):
         self.assertEqual(self.held(second), {"n1": ("4", "gpu:tesla:1(IDX:2)")})
         self.assertEqual(self.held(third), {"n1": ("5", "gpu:tesla:1(IDX:3),net(CNT:3)")})
         self.assertEqual(self.used("n1"), "gpu:tesla:4(IDX:0-3),net:3")
-        self.assertEqual(self.c.squeue("%b", "-j", first), [["gres:gpu:2"]])
-        self.assertIn("TresPerJob=gres:gpu:1", self.c.run("scontrol", "show", "job", second))
+        self.assertEqual(self.c.squeue("%b", "-j", first), [["gres/gpu:2"]])
+        self.assertIn("TresPerJob=gres/gpu:1", self.c.run("scontrol", "show", "job", second))
         waiting = self.c.submit("-w", "n1", "--gres=gpu:1", "--wrap", "sleep 1000")
         self.c.wait_reason(waiting, "Resources")
         self.c.run("scancel", first)
@@ -66,19 +66,19 @@ class Choice(GresTest):
         self.assertIn("JobDefaults=DefCpuPerGPU=2,DefMemPerGPU=50", self.c.run("scontrol", "show", "partition", "some"))
         job = self.running("-p", "some", "--gpus=2")
         record = self.c.job(job)
-        self.assertEqual((record["NumCPUs"], record["CpusPerTres"], record["MemPerTres"]), ("4", "gres:gpu:2", "gres:gpu:50"))
+        self.assertEqual((record["NumCPUs"], record["CpusPerTres"], record["MemPerTres"]), ("4", "gres/gpu:2", "gres/gpu:50"))
         self.assertIn(" Mem=100 ", self.c.run("scontrol", "-d", "-o", "show", "job", job))
         said = self.c.job(self.c.submit("--hold", "-p", "some", "--gpus=1", "-c", "1", "--mem=20"))
         self.assertEqual((said.get("CpusPerTres"), said.get("MemPerTres")), (None, None))
         self.assertNotIn("CpusPerTres", self.c.job(self.c.submit("--hold", "-p", "some")))
         self.c.run("scontrol", "update", "partitionname=some", "jobdefaults=DefCpuPerGPU=3")
-        self.assertEqual(self.c.job(self.c.submit("--hold", "-p", "some", "--gpus=1"))["CpusPerTres"], "gres:gpu:3")
+        self.assertEqual(self.c.job(self.c.submit("--hold", "-p", "some", "--gpus=1"))["CpusPerTres"], "gres/gpu:3")
         self.c.refused("scontrol", "update", "partitionname=some", "jobdefaults=DefNothing=3")
 
     def test_a_waiting_jobs_devices_may_be_changed(self):
         job = self.c.submit("--hold", "-w", "n1", "--gres=gpu:1", "--wrap", "sleep 1000")
         self.c.run("scontrol", "update", f"jobid={job}", "gres=gpu:3")
-        self.assertEqual(self.c.squeue("%b", "-j", job), [["gres:gpu:3"]])
+        self.assertEqual(self.c.squeue("%b", "-j", job), [["gres/gpu:3"]])
         self.c.refused("scontrol", "update", f"jobid={job}", "gres=nothing:1")
         self.c.run("scontrol", "release", job)
         self.c.wait_state(job, "RUNNING", seconds=70)
@@ -88,7 +88,7 @@ class Choice(GresTest):
     def test_cpus_and_memory_that_go_with_a_gpu(self):
         job = self.running("--gpus=2", "--cpus-per-gpu=3", "--mem-per-gpu=100")
         record = self.c.job(job)
-        self.assertEqual((record["NumCPUs"], record["CpusPerTres"], record["MemPerTres"]), ("6", "gres:gpu:3", "gres:gpu:100"))
+        self.assertEqual((record["NumCPUs"], record["CpusPerTres"], record["MemPerTres"]), ("6", "gres/gpu:3", "gres/gpu:100"))
         self.assertIn(" Mem=200 ", self.c.run("scontrol", "-d", "-o", "show", "job", job))
 
     def test_binding_to_cores(self):
@@ -139,7 +139,8 @@ class Steps(GresTest):
         self.assertIn("Invalid generic resource", self.c.refused("srun", "--jobid", job, "--gres=gpu:2", "true"))
         said = self.c.refused("srun", "--jobid", job, "--gres=net:1", "true")
         self.assertIn("Invalid generic resource", said)
-        self.assertRegex(said, "error: .*(GRES|requests) .*net", "which one")
+        if not (REAL or REAL_CONTROLLER):  # slurmctld 24.11 does not name it
+            self.assertRegex(said, "error: .*(GRES|requests) .*net", "which one")
 
     def test_binding_of_tasks(self):
         show = "sh -c 'echo $SLURM_PROCID $CUDA_VISIBLE_DEVICES'"
@@ -219,7 +220,8 @@ class Parts(GresTest):
         self.assertEqual(self.shown("n1", "Gres"), "gpu:2(S:0-1),mps:200(S:0-1)")
         first = self.running("--gres=mps:60", "-n1")
         second = self.running("--gres=mps:30", "-n1")
-        self.assertEqual([self.held(job)["n1"][1] for job in (first, second)], ["mps:60(IDX:0)", "mps:30(IDX:0)"])
+        self.assertEqual([self.held(job)["n1"][1] for job in (first, second)],
+                         ["mps:60(60/100,0/100)", "mps:30(30/100,0/100)"])
         whole = self.running("--gres=gpu:1", "-n1")
         self.assertEqual(self.held(whole)["n1"][1], "gpu:1(IDX:1)")
         waiting = self.c.submit("--gres=mps:20", "-n1", "--wrap", "true")

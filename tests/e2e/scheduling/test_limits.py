@@ -127,10 +127,11 @@ class Accounts(unittest.TestCase):
 
     def test_partitions_take_accounts_and_qos(self):
         extra = ("PartitionName=forlab Nodes=ALL AllowAccounts=lab\nPartitionName=nolab Nodes=ALL DenyAccounts=lab\n"
-                 "PartitionName=forhigh Nodes=ALL AllowQos=high\n")
+                 "PartitionName=fordeep Nodes=ALL AllowAccounts=deep\nPartitionName=forhigh Nodes=ALL AllowQos=high\n")
         with Enforcing(extra="EnforcePartLimits=ALL\n" + extra) as c:
             c.sbatch("-p", "forlab")
-            self.assertEqual(c.refused("-p", "forlab", user=OTHER), [INVALID])
+            c.sbatch("-p", "forlab", user=OTHER)  # deep is a subaccount of lab
+            self.assertEqual(c.refused("-p", "fordeep"), [INVALID])
             self.assertEqual(c.refused("-p", "nolab"), [INVALID])
             self.assertEqual(c.refused("-p", "forhigh"), [QOS])
 

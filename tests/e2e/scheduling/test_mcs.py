@@ -84,7 +84,7 @@ class ByAccount(unittest.TestCase):
             for each in (first, second):
                 self.assertEqual(c.wait_state(each, "RUNNING")["MCS_label"], "a")
             self.assertEqual(c.node("n1")["MCS_label"], "a")
-            self.assertRegex(c.job(first)["TRES"], r"^cpu=1,mem=\d+M,node=1,billing=1,license/lic=2$")
+            self.assertRegex(c.job(first)["AllocTRES"], r"^cpu=1,mem=\d+M,node=1,billing=1,license/lic=2$")
             other = job("-A", "b")
             wait_for(lambda: c.job(other)["Reason"] not in ("None", "(null)"), what="why it waits")
             self.assertEqual((c.state(other), c.job(other)["MCS_label"]), ("PENDING", "b"))

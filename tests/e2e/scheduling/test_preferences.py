@@ -7,7 +7,8 @@ from harness.cluster import ClusterTest, is_root, main
 
 
 class Preferences(ClusterTest):
-    extra = "NodeName=DEFAULT Feature=any\nSchedulerParameters=sched_interval=2,bf_interval=2\n"
+    extra = ("NodeName=DEFAULT Feature=any\nSchedulerParameters=sched_interval=2,bf_interval=2\n"
+             "PriorityType=priority/basic\n")
 
     @classmethod
     def setUpClass(cls):
@@ -44,7 +45,7 @@ class Preferences(ClusterTest):
         for mib, shown in (("1536", "1.50G"), ("2304", "2304M"), ("2048", "2G")):
             with self.subTest(mib=mib):
                 job = self.c.job(self.c.submit("--hold", "--mem=" + mib))
-                self.assertEqual(job["TRES"], f"cpu=1,mem={shown},node=1,billing=1")
+                self.assertEqual(job["ReqTRES"], f"cpu=1,mem={shown},node=1,billing=1")
 
     @unittest.skipUnless(is_root(), "needs a second user")
     def test_top(self):

@@ -8,6 +8,7 @@ import time
 import unittest
 
 from harness.cluster import ClusterTest, fields, is_root, main, wait_for
+from harness.configured import Configured
 
 SOON = ("StartTime=now+60minutes", "Duration=30")
 NOW = ("StartTime=now", "Duration=30")
@@ -28,7 +29,7 @@ class ReservationTest(ClusterTest):
 
     def refuse_update(self, name, *words, **options):
         error = self.c.refused("scontrol", "update", f"ReservationName={name}", *words, **options)
-        return error.splitlines()[0].removeprefix("Error updating the reservation: ")
+        return error.splitlines()[0].removeprefix("slurm_update error: ")
 
     def delete(self, name):
         self.c.run("scontrol", "delete", f"ReservationName={name}")
@@ -60,18 +61,17 @@ class Administration(ReservationTest):
     def test_what_is_shown(self):
         everything = dict(Nodes="n1", NodeCnt="1", CoreCnt="4", Features="(null)", PartitionName="(null)", Flags="SPEC_NODES",
                           TRES="cpu=4", Users="root", Groups="(null)", Accounts="(null)", Licenses="(null)", State="INACTIVE",
-                          BurstBuffer="(null)", Watts="n/a", MaxStartDelay="(null)", Duration="00:30:00")
+                          BurstBuffer="(null)", MaxStartDelay="(null)", Duration="00:30:00")
         two = dict(Nodes="n[1-2]", NodeCnt="2", CoreCnt="8", TRES="cpu=8", PartitionName="debug", Flags="")
         cores = dict(CoreCnt="3", TRES="cpu=3", PartitionName="debug", Flags="")
         for words, other in (
                 ("Users=root Nodes=n1", {}),
                 ("Users=root Nodes=ALL", dict(Nodes="n[1-3]", NodeCnt="3", CoreCnt="12", TRES="cpu=12", Flags="SPEC_NODES,ALL_NODES")),
                 ("Users=root NodeCnt=2", two), ("Users=root TRES=node=2", two),
-                ("Users=root NodeCnt=1,1", two), ("Users=root NodeCnt=1 Features=any", dict(Features="any", PartitionName="debug", Flags="")),
-                ("Users=root NodeCnt=9", dict(two, Nodes="n[1-3]", NodeCnt="3", CoreCnt="12", TRES="cpu=12")),
+                ("Users=root NodeCnt=1 Features=any", dict(Features="any", PartitionName="debug", Flags="")),
+                ("Users=root NodeCnt=3", dict(two, Nodes="n[1-3]", NodeCnt="3", CoreCnt="12", TRES="cpu=12")),
                 ("Users=root CoreCnt=3", cores), ("Users=root TRES=cpu=3", cores),
                 ("Users=root NodeCnt=2 CoreCnt=4", dict(two, CoreCnt="4", TRES="cpu=4")),
-                ("Users=root Nodes=n[1-2] CoreCnt=1,2", dict(two, CoreCnt="3", TRES="cpu=3", Flags="SPEC_NODES")),
                 ("Accounts=-physics,-math Nodes=n1", dict(Users="(null)", Accounts="-physics,-math")),
                 ("Groups=root Nodes=n1", dict(Users="(null)", Groups="root")),
                 ("Users=0 Nodes=n1", dict(Users="0")),
@@ -96,6 +96,15 @@ class Administration(ReservationTest):
                 self.assertEqual({key: shown[key] for key in everything}, {**everything, **other})
                 self.delete("x")
 
+    def test_lists_of_counts(self):
+        """Only scontrol 22.05 sends them."""
+        with Configured(nodes=3, release="22.05") as c:
+            for words, cores in (("NodeCnt=1,1", "8"), ("Nodes=n[1-2] CoreCnt=1,2", "3")):
+                c.run("scontrol", "create", "reservation", "ReservationName=x", "Users=root", *SOON, *words.split())
+                shown = fields(c.run("scontrol", "-o", "show", "reservation", "x"))
+                self.assertEqual((shown["Nodes"], shown["CoreCnt"], shown["TRES"]), ("n[1-2]", cores, "cpu=" + cores))
+                c.run("scontrol", "delete", "ReservationName=x")
+
     def test_refusals(self):
         for words, why in (
                 ("Users=nonesuch Nodes=n1", "Invalid user id"), ("Users=root,-bin Nodes=n1", "Invalid user id"),
@@ -108,6 +117,7 @@ class Administration(ReservationTest):
                 ("Users=root Nodes=n1 Flags=DAILY,TIME_FLOAT", "Requested operation not supported on this system"),
                 ("Users=root NodeCnt=1 Features=none", "Invalid feature specification"),
                 ("Users=root CoreCnt=1000", "Requested nodes are busy"),
+                ("Users=root NodeCnt=9", "Requested nodes are busy"),
                 ("Users=root Nodes=n[1-2] CoreCnt=1", "Core count for reservation node list is not consistent!")):
             with self.subTest(words=words):
                 self.assertEqual(self.refuse_create("x", *words.split()), why)
@@ -123,7 +133,7 @@ class Administration(ReservationTest):
                          "Requested reservation overlaps with another reservation")
         self.assertEqual(self.refuse_create("b", "Users=root", "NodeCnt=1"), "Requested nodes are busy")
         self.create("b", "Users=root", "NodeCnt=1", "Flags=OVERLAP", times=SOON)
-        self.create("c", "Users=root", "NodeCnt=9", "Flags=MAINT", times=SOON)
+        self.create("c", "Users=root", "NodeCnt=3", "Flags=MAINT", times=SOON)
         self.assertEqual(self.show("c")["Nodes"], "n[1-3]")
         self.create("later", "Users=root", "Nodes=n1", times=("StartTime=now+91minutes", "Duration=1"))
         self.assertEqual(self.refuse_update("later", "StartTime=now+89minutes"),

@@ -36,7 +36,7 @@ class Billed(AsSlurmdbd):
             number = c.submit("-p", partition, *job.split(), "-o", "/dev/null", "--wrap", "sleep 300")
             c.wait_state(number, "RUNNING")
             shown = next(each for each in json.loads(c.run("squeue", "--json"))["jobs"] if each["job_id"] == int(number))
-            text += f"== {partition} {job}\nbillable={shown['billable_tres']}\nasked {shown['tres_req_str']}\ngot {shown['tres_alloc_str']}\n"
+            text += f"== {partition} {job}\nbillable={shown['billable_tres']['number']}\nasked {shown['tres_req_str']}\ngot {shown['tres_alloc_str']}\n"
             text += "".join(line.strip() + "\n" for line in c.run("scontrol", "show", "node", "n1").splitlines() if "AllocTRES" in line)
             c.run("scancel", number)
             wait_for(lambda: not c.squeue("%A"), 30, "the end of the job")

@@ -18,7 +18,7 @@ SIZES = {
 EXPECTED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "expected/hints.expected")
 # Of the environment what hints may change.
 LOOK = "env | grep -E '^(SLURM|SBATCH)_.*(HINT|BIND|THREAD|NTASKS|NPROCS|CPUS|TASKS_PER|DIST|CORE|SOCKET)' | sort"
-SHOWN = "NumNodes NumCPUs NumTasks CPUs/Task ReqB:S:C:T TRES NtasksPerN:B:S:C CoreSpec CPU_IDs".split()
+SHOWN = "NumNodes NumCPUs NumTasks CPUs/Task ReqB:S:C:T AllocTRES NtasksPerN:B:S:C CoreSpec CPU_IDs".split()
 
 
 @unittest.skipIf(not is_root(), "needs root")

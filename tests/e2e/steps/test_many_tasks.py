@@ -38,7 +38,9 @@ class ManyTasks(ClusterTest):
 
     @unittest.skipUnless(is_root(), "runs as another user")
     def test_all_have_the_same_surroundings(self):
-        look = "echo $(id; pwd; umask; ulimit -n; ls /proc/self/fd; grep -E '^(Sig[BI]|CapE|[UG]id)' /proc/$$/status)"
+        # dash changes its signal mask whenever it starts a program, so it reads its status first, and by itself.
+        look = ("while read -r line; do case $line in Sig[BI]*|CapE*|[UG]id*) own=\"$own $line\"; esac; "
+                "done </proc/$$/status; echo $(id; pwd; umask; ulimit -n; ls /proc/self/fd) $own")
         shell = f"umask 027; ulimit -Sn 77; exec {' '.join(MANY)} sh -c \"$0\""
         said = by_task(self.c.run("sh", "-c", shell, look, user="nobody", cwd="/usr"))
         self.assertEqual(said, dict.fromkeys(range(TASKS), said[0]))

@@ -138,7 +138,7 @@ class Launch(ClusterTest):
         self.assertEqual(done.stderr.count("error: TaskEpilog failed status=9"), 4, done.stderr)
 
     def test_said_more_when_asked_for(self):
-        done = self.c.try_run("srun", "--slurmd-debug=error", "true")
+        done = self.c.try_run("srun", "--slurmd-debug=verbose", "true")
         self.assertRegex(done.stderr, r"debug levels are stderr='verbose', logfile='\w+', syslog='\w+'")
 
     @unittest.skipUnless(is_root(), "needs Slurm's user")

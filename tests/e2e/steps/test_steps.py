@@ -188,8 +188,7 @@ class StepsInScripts(StepTest):
                              "until scontrol show step | grep -q State=PENDING; do sleep 0.1; done",
                              "touch follow.go; wait",
                              options=("-n2", "-N1"))
-        self.assertIn("temporarily disabled, retrying (Requested nodes are busy)", out)
-        self.assertIn("Step created for job", out)
+        self.assertEqual(out.count("Step created for StepId="), 1, out)  # srun says so only after it has waited
         numbers = [word for word in out.split() if word in ("0", "1")]
         self.assertEqual(sorted(numbers), ["0", "0", "1", "1"], out)
 
