@@ -153,10 +153,16 @@ Result<void> append(const exec::ProfileBatch& batch) {
   umask(022);
   create_user_directory(batch);
   FLURM_TRY_VOID(exec::become({batch.uid, batch.gid, batch.step.gids, user}));
-  FLURM_TRY_VOID(enter_user_directory(batch, directory));
   H5Eset_auto2(H5E_DEFAULT, nullptr, nullptr);
-  if ((is_of_this_run(batch.file, batch) || create_file(batch.file, batch)) && append_rows(batch.file, batch))
-    return {};
+  // While the user's directory is empty, another node's rename() can replace it. NFS has no RENAME_NOREPLACE.
+  constexpr int kAttempts = 10;
+  bool has_file = false;
+  for (int attempt = 0; attempt < kAttempts && !has_file; ++attempt) {
+    FLURM_TRY_VOID(enter_user_directory(batch, directory));
+    has_file = is_of_this_run(batch.file, batch) || create_file(batch.file, batch);
+    if (!has_file && errno != ENOENT && errno != ESTALE) break;
+  }
+  if (has_file && append_rows(batch.file, batch)) return {};
   return fail(Errc::io, "cannot write {}/{}: {}", directory, batch.file, std::strerror(errno));
 }
 
