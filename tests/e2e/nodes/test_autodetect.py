@@ -32,6 +32,7 @@ NodeName=n1 NodeHostname=localhost CPUs=8 Sockets=2 CoresPerSocket=4 ThreadsPerC
 PartitionName=p Nodes=ALL
 """
 
+WITHOUT_MUNGE = "AuthType=auth/none\nCredType=cred/none\n"
 NVML = "AutoDetect=nvml\n"
 CASES = (
     ("gpu:4", NVML),
@@ -48,15 +49,18 @@ CASES = (
     ("gpu:4", NVML + "Name=gpu File=/dev/nvidia240 Links=-1,1,0,0\n"),
     ("gpu:3", NVML + "Name=gpu File=/dev/nvidia242\nName=gpu File=/dev/full\n"),
 )
+PLAIN_GPU = "Links=(null) Flags=HAS_FILE,ENV_NVML,ENV_RSMI,ENV_ONEAPI,ENV_OPENCL,ENV_DEFAULT"
+INSTANCE = "Links=(null) Flags=HAS_FILE,HAS_TYPE,ENV_NVML,UUID"
+NO_NET = "Gres Name=net Type=(null) Count=0 ID=7628142 Links=(null) Flags="
 # Without looking. Slurm's fake is always looked at, so that these have no oracle.
 UNDETECTED = (
     ("gpu:4", "", ""),
     ("gpu:2", "AutoDetect=off\nName=gpu File=/dev/nvidia[240-241]\n",
-     "Gres Name=gpu Type=(null) Count=2 Index=0 ID=7696487 File=/dev/nvidia[240-241] (null)"),
+     "Gres Name=gpu Type=(null) Count=2 Index=0 ID=7696487 File=/dev/nvidia[240-241] " + PLAIN_GPU),
     ("gpu:1", NVML + "NodeName=n1 AutoDetect=off Name=gpu File=/dev/nvidia243\n",
-     "Gres Name=gpu Type=(null) Count=1 Index=243 ID=7696487 File=/dev/nvidia243 (null)"),
+     "Gres Name=gpu Type=(null) Count=1 Index=243 ID=7696487 File=/dev/nvidia243 " + PLAIN_GPU),
     ("gpu:1", "NodeName=n2 AutoDetect=nvml\nName=gpu File=/dev/nvidia241\n",
-     "Gres Name=gpu Type=(null) Count=1 Index=241 ID=7696487 File=/dev/nvidia241 (null)"),
+     "Gres Name=gpu Type=(null) Count=1 Index=241 ID=7696487 File=/dev/nvidia241 " + PLAIN_GPU),
 )
 
 
@@ -95,7 +99,10 @@ class Printed(unittest.TestCase):
                     detected = lines(self.ours().stdout)
                     fake = pathlib.Path(self.folder, "fake_gpus.conf")
                     fake.write_text(FAKE_GPUS)
-                    theirs = subprocess.run(["/usr/sbin/slurmd", "-G", "-N", "n1", "-f", self.folder + "/slurm.conf"],
+                    # No munged runs here, and Debian's slurmd has no plugin for the library, so it must not find it.
+                    conf = pathlib.Path(self.folder, "slurmd.conf")
+                    conf.write_text(CONF.format(folder=self.folder, gres=gres) + WITHOUT_MUNGE)
+                    theirs = subprocess.run(["/usr/sbin/slurmd", "-G", "-N", "n1", "-f", conf], env={},
                                             capture_output=True, text=True)
                     simulated = lines(self.ours(FAKE_NVML="none").stdout)
                     fake.unlink()
@@ -107,7 +114,7 @@ class Printed(unittest.TestCase):
             for gres, gres_conf, expected in UNDETECTED:
                 with self.subTest(gres=gres, gres_conf=gres_conf):
                     self.write(gres, gres_conf)
-                    self.assertEqual(lines(self.ours().stdout), [line for line in expected.splitlines() + ["Gres Name=net Type=(null) Count=0 ID=7628142 (null)"]])
+                    self.assertEqual(lines(self.ours().stdout), [*expected.splitlines(), NO_NET])
 
     def test_without_a_driver_files_are_all(self):
         with Driver("nvml"):
@@ -126,9 +133,11 @@ class Printed(unittest.TestCase):
         parts = [line for line in lines(done.stdout) if "1g.5gb" in line]
         self.assertEqual(parts, [
             "Gres Name=gpu Type=t4_1g.5gb Count=1 Index=22 ID=7696487 "
-            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap21,/dev/nvidia-caps/nvidia-cap22 Cores=4-7 CoreCnt=8 (null)",
+            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap21,/dev/nvidia-caps/nvidia-cap22 Cores=4-7 CoreCnt=8 "
+            + INSTANCE,
             "Gres Name=gpu Type=t4_1g.5gb Count=1 Index=31 ID=7696487 "
-            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap30,/dev/nvidia-caps/nvidia-cap31 Cores=4-7 CoreCnt=8 (null)"])
+            "File=/dev/nvidia243,/dev/nvidia-caps/nvidia-cap30,/dev/nvidia-caps/nvidia-cap31 Cores=4-7 CoreCnt=8 "
+            + INSTANCE])
 
 
 class FoundCluster(Cluster):

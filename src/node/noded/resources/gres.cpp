@@ -87,6 +87,19 @@ Result<NodeResources> look_at_devices(std::vector<conf::NodeGres> records, std::
   return resources;
 }
 
+static std::string flag_names(std::uint32_t flags) {
+  using namespace gres_flag;
+  static constexpr std::pair<std::uint32_t, std::string_view> kNames[] = {
+      {count_only, "CountOnly"},    {on_request, "Explicit"},   {has_file, "HAS_FILE"},
+      {has_type, "HAS_TYPE"},       {env_nvml, "ENV_NVML"},     {env_uuid, "UUID"},
+      {env_rsmi, "ENV_RSMI"},       {env_oneapi, "ENV_ONEAPI"}, {env_opencl, "ENV_OPENCL"},
+      {env_default, "ENV_DEFAULT"}, {shared, "SHARED"},         {one_sharing, "ONE_SHARING"}};
+  std::vector<std::string_view> names;
+  for (const auto& [flag, name] : kNames)
+    if (flags & flag) names.push_back(name);
+  return fmt::format("{}", fmt::join(names, ","));
+}
+
 std::string describe(const NodeResources& resources, std::uint32_t cpus) {
   std::string out;
   for (const conf::NodeGres& record : resources.records) {
@@ -99,8 +112,7 @@ std::string describe(const NodeResources& resources, std::uint32_t cpus) {
     out += fmt::format(" ID={}", wire::gres_plugin_id(record.name));
     if (!file.empty()) out += " File=" + file;
     if (!file.empty() && !record.cores.empty()) out += fmt::format(" Cores={} CoreCnt={}", record.cores, cpus);
-    out += record.links.empty() ? " " + none : " Links=" + record.links;
-    out += "\n";
+    out += fmt::format(" Links={} Flags={}\n", record.links.empty() ? none : record.links, flag_names(record.flags));
   }
   return out;
 }
