@@ -117,11 +117,12 @@ std::string completion_document(const state::ClusterState& state, const model::J
   const auto text_if_any = [&](const char* key, const std::string& text) {
     if (!text.empty()) out[key] = text;
   };
+  const auto text_or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
   const std::int64_t elapsed = job.start_time ? std::max<std::int64_t>(job.end_time - job.start_time, 0) : 0;
   const TimeS eligible = job.eligible_time ? job.eligible_time : r.begin_time;
   out["jobid"] = job.id.v;
   if (job.sluid) out["sluid"] = sluid_text(job.sluid);
-  out["container"] = r.container;
+  out["container"] = text_or_null(r.container);
   out["username"] = r.user_name;
   out["user_id"] = r.user_id;
   out["groupname"] = group;
@@ -132,13 +133,13 @@ std::string completion_document(const state::ClusterState& state, const model::J
   out["elapsed"] = elapsed;
   out["partition"] = job.partition;
   out["alloc_node"] = r.alloc_node;
-  out["nodes"] = run.nodes;
+  out["nodes"] = text_or_null(run.nodes);
   out["total_cpus"] = run.cpus;
   out["total_nodes"] = run.node_count;
   out["derived_ec"] = code_and_signal(job.derived_exit_code);
   out["exit_code"] = code_and_signal(job.exit_code);
   out["state"] = job.state.has(model::job_flag::resizing) ? "RESIZING" : model::job_state_name({job.state.base, 0});
-  out["failed_node"] = job.failed_node;
+  out["failed_node"] = text_or_null(job.failed_node);
   out["cpu_hours"] = static_cast<double>(elapsed) * run.cpus / 3600;
   if (job.array && job.array->task != kNoVal32) {
     out["array_job_id"] = job.array->array_job.v;

@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import threading
 import unittest
 from pathlib import Path
@@ -73,7 +74,7 @@ def logged(c, text):
 
 class Elasticsearch(unittest.TestCase):
     maxDiff = None
-    LATER = {"sluid", "failed_node", "priority", "tres_req_raw", "tres_alloc_raw"}  # than 22.05
+    LATER = {"sluid"}  # than 24.11
 
     def fates(self, real):
         with Index() as index, indexing(f"http://me:p%40ss@{index.place}", "JobCompParams=send_script\n", real) as c:
@@ -85,7 +86,8 @@ class Elasticsearch(unittest.TestCase):
                 c.wait_end(job)
             c.run("srun", "-wn1", "-c2", "--mem=10", "true")
             wait_for(lambda: not c.squeue("%i"), what="an empty queue")
-            c.run("scontrol", "reconfigure")  # else Slurm's plugin sleeps for half a minute
+            if real:
+                os.kill(c.pid("flurmctld"), signal.SIGUSR2)  # else Slurm's plugin sleeps for half a minute
             index.names(5, 60)
             documents = json.loads(json.dumps(index.documents).replace(c.work, "WORK"))
         for document in documents:
@@ -105,6 +107,8 @@ class Elasticsearch(unittest.TestCase):
         self.assertEqual(our_requests, {("/slurm/_doc", "application/json", proof)})
         self.assertEqual(their_requests, our_requests)
         for their, our in zip(theirs, ours, strict=True):
+            if "tres_alloc_raw" in their:  # Slurm also lists the energy, with its marker for "no value"
+                their["tres_alloc_raw"] = their["tres_alloc_raw"].replace(f",3={2**64 - 2}", "")
             with self.subTest(their["job_name"]):
                 self.assertEqual(their, {key: value for key, value in our.items() if key not in self.LATER})
 
