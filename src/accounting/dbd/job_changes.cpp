@@ -77,6 +77,8 @@ Session::Answer Session::modify_jobs(const rpc::Message& request) {
   wire::NameList names;
   Result<JobChange> prepared = prepare_job_change(message, names);
   if (!prepared) return rc(prepared.error().code, prepared.error().text, request.type());
+  if (names.list.empty() && port_ == 0 && version_ >= wire::v24_11)  // a controller would count it as a failure
+    return rc(Errc::no_change_in_data, "Request didn't affect anything", request.type());
   if (names.list.empty()) return rc(Errc::success, Outcome::unaffected().comment, request.type());
   if (port_ == 0)
     job_changes_.push_back(std::move(*prepared));

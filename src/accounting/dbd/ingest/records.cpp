@@ -185,6 +185,12 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   return answer;
 }
 
+/// The highest exit status counts, except that running out of memory replaces any other.
+static void raise_derived_exit_code(acct::Job& job, std::uint32_t status) {
+  if (status == kNoVal32) return;
+  if (status == kSigOom || job.derived_ec == kNoVal32 || status > job.derived_ec) job.derived_ec = status;
+}
+
 void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
   if (!m.end_time && !m.start_time) return;  // it never was
   acct::Job job = job_for(reporter, m.db_index, m.job_id, m.assoc_id, m.submit_time);
@@ -202,7 +208,7 @@ void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
     job.state = acct::job_revoked_flag;
   else
     job.state = m.job_state & acct::job_base_mask;
-  if (m.derived_ec != kNoVal32) job.derived_ec = m.derived_ec;
+  raise_derived_exit_code(job, m.derived_ec);
   keep_new(job.tres_alloc, m.tres_alloc_str);
   keep_new(job.derived_es, m.comment);
   keep_new(job.admin_comment, m.admin_comment);
@@ -374,8 +380,12 @@ void record_step_complete(Reporter& reporter, const wire::DbdStepComplete& m) {
     }
     reporter.writer.put(step);
   }
-  if (m.job_tres_alloc_str.empty()) return;
-  job.tres_alloc = m.job_tres_alloc_str;
+  // The steps of a cancelled job end after the job's own end was reported.
+  const bool counts = m.exit_code != 0 && m.step_id.step_id != kBatchStep && m.step_id.step_id != kExternStep &&
+                      reports_as(reporter, wire::v24_05);
+  if (!counts && m.job_tres_alloc_str.empty()) return;
+  if (counts) raise_derived_exit_code(job, m.exit_code);
+  keep_new(job.tres_alloc, m.job_tres_alloc_str);
   reporter.writer.put(job);
 }
 

@@ -184,6 +184,9 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
           rec.wckey_list.push_back(to_wire(*wckey));
     in_order(rec.wckey_list);
     if (auto at = assocs.find(name); at != assocs.end()) rec.assoc_list = std::move(at->second);
+    if (question.version >= wire::v23_11)  // clients show them as they arrive
+      std::ranges::sort(rec.assoc_list, {},
+                        [](const wire::AssocRec& assoc) { return std::tie(assoc.cluster, assoc.lineage); });
     if (question.version >= wire::v25_11) rec.def_qos_id = default_qos_of(books, rec, cond, clusters);
     answer.list.push_back(std::move(rec));
   }
