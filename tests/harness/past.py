@@ -9,6 +9,8 @@ import subprocess
 import time
 
 from harness import built_programs
+from harness.releases import HOSTS
+from harness.slurm_site import RELEASE
 
 HOUR, DAY = 3600, 86400
 # Midnight of 2025-01-30, wherever the test runs.
@@ -65,7 +67,9 @@ def feed(c, lines, cluster="past"):
     config = c.run("scontrol", "show", "config")
     port = re.search(r"AccountingStoragePort *= (\d+)", config)[1]
     munge = re.search(r"AuthInfo *= .*socket=([^,\s]+)", config)[1]
-    done = subprocess.run([program, f"127.0.0.1:{port}", cluster, munge], input=lines, capture_output=True, text=True)
+    is_current_slurmdbd = getattr(c, "slurmdbd", False) and RELEASE != HOSTS
+    done = subprocess.run([program, f"127.0.0.1:{port}", cluster, munge], input=lines, capture_output=True, text=True,
+                          env=os.environ | ({"FEED_24_11": "1"} if is_current_slurmdbd else {}))
     if (done.returncode, done.stderr) != (0, ""):
         raise AssertionError(f"feed: {done.returncode} {done.stderr}")
 

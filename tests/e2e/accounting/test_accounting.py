@@ -1,10 +1,11 @@
 """Accounting: Debian's sacctmgr, sacct and slurmctld with flurmdbd.
 
-What the clients print for the same actions is kept in accounting.*.expected, made with Debian's slurmdbd on MariaDB:
+What the clients print for the same actions is kept in accounting.*.expected, made with slurmdbd 24.11 on MariaDB:
 FLURM_REAL=1 FLURM_WRITE_EXPECTED=1 writes them anew, FLURM_REAL=1 alone says whether they are still true.
 """
 
 import os
+import pwd
 import re
 import signal
 import time
@@ -12,6 +13,7 @@ import unittest
 
 from harness.accounted import Accounted, AsSlurmdbd, FOLDER, ORACLE, OWN, cleaned, transcript
 from harness.cluster import main, wait_for
+from harness.releases import with_hosts_usr
 
 # For transcript().
 ENTITIES = """
@@ -173,9 +175,23 @@ reconfigure
 """.strip().splitlines()
 
 
+class Accounted22(Accounted):
+    """With the clients and daemons of the host's Slurm 22.05."""
+
+    def local(self, *words):
+        return super().local(*words, prefix=with_hosts_usr())
+
+    def try_run(self, *argv, user=None, **options):
+        who = pwd.getpwnam(user or "root")
+        become = "setpriv", f"--reuid={who.pw_uid}", f"--regid={who.pw_gid}", "--clear-groups"
+        return super().try_run(*with_hosts_usr(*become, *argv), **options)
+
+
 class Entities(AsSlurmdbd):
+    """Recorded with 22.05, because slurmdbd 24.11 corrupts the tree when an account moves."""
+
     def test_the_clients_say_what_they_say_with_slurmdbd(self):
-        with Accounted(1) as cluster:
+        with Accounted22(1) as cluster:
             self.compare("entities", transcript(cluster, ENTITIES))
 
 
@@ -188,9 +204,9 @@ def told(name, value):
         return "-"
     if name in ("Submit", "Eligible", "Start", "End"):
         return "moment" if re.match(r"\d{4}-", value) else value
-    if MEASURED.match(name):
+    if MEASURED.match(name) or name == "SLUID":
         return "some" if value else ""
-    return value
+    return cleaned(value)
 
 
 def ledger(cluster, heading, *words):
@@ -334,6 +350,9 @@ class Controller(AsSlurmdbd):
                     file.write(known(c))
             with open(path) as file:
                 expected = file.read()
+            if not ORACLE:  # slurmdbd 24.11 lets physics keep the limits that it inherited from its former parent
+                expected = re.sub(r"(Account=physics UserName= .*) MaxJobs=9\(\) (.*) MaxWallPJ=30 ",
+                                  r"\1 MaxJobs= \2 MaxWallPJ= ", expected)
             try:
                 wait_for(lambda: known(c) == expected, 20, "the controller's knowledge")
             except AssertionError:

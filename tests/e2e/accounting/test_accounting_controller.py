@@ -171,8 +171,10 @@ class Resized(Fates):
         c.wait_end(job)
         before, self.text = self.text, ""
         self.told(c, "fewer nodes, and over", job, runs=2)
-        # 22.05 never completes the steps that outlast a resize. A scenario compares those with 26.05.
-        return before + re.sub(r"(?m)^.*\bJobID=1\.(0|batch|extern) .*\n", "", self.text)
+        # A scenario compares the steps that outlast a resize with 26.05.
+        text = before + re.sub(r"(?m)^.*\bJobID=1\.(0|batch|extern) .*\n", "", self.text)
+        # Slurm lets the second record start before it is eligible, so sacct cannot compute how long it waited.
+        return re.sub(r" Planned=some PlannedCPU=some PlannedCPURAW=some(?=.* State=(RUNNING|CANCELLED))", "", text)
 
     def recorded(self, c, job, rows):
         wait_for(lambda: len([row for row in c.sacct("-j", job) if row["State"] == "RUNNING"]) == rows, 30, "records")

@@ -5,6 +5,7 @@ Debian's slurmdbd is kept in accounting.private.expected.
 import contextlib
 import os
 import signal
+import time
 import unittest
 
 from harness.accounted import ORACLE, STORE, Accounted, AsSlurmdbd, cleaned
@@ -74,6 +75,7 @@ class Conf(AsSlurmdbd):
                         if row["Reason"] == "slurmctld disconnect"]
 
             self.assertEqual(outages(), [])
+            time.sleep(1)  # a cluster's events are told apart by the second in which they begin
             os.kill(c.pid("flurmctld"), signal.SIGTERM)
             wait_for(lambda: outages() == [True], 30, "the outage")
             with contextlib.suppress(ProcessLookupError):  # it may have exited by now

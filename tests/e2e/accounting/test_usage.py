@@ -48,6 +48,9 @@ class Usage(AsSlurmdbd):
     def test_sreport_says_what_it_says_with_slurmdbd(self):
         with Accounted(1, dbd="TrackWCKey=yes\n", extra="TrackWCKey=yes\n") as c:
             lines = story(accounts(c))
+            if ORACLE:  # slurmdbd makes each new wckey the default
+                for user, wckey in (("daemon", "red"), ("games", "blue")):
+                    c.sacctmgr("modify", "user", user, "cluster=past", "set", "defaultwckey=" + wckey)
             feed(c, lines)
             c.sacctmgr("roll", "2025-01-30", "2025-02-04", "0")
             first = self.reports(c)

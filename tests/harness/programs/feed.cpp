@@ -6,6 +6,8 @@
 //   down time= node= tres= reason= state=   and  up time= node=
 //   reserve id= name= start= end= tres= nodes= inx= flags= assocs=
 //   job id= submit= …                       see job() below; one that has no end= still runs; step=1: with a batch step
+//
+// It uses the protocol of 22.05, or that of 24.11 if FEED_24_11 is set: a current slurmdbd refuses the older one.
 #include <unistd.h>
 
 #include <cstdio>
@@ -197,7 +199,7 @@ void reserve(Feed& feed, const Line& line, const std::string& cluster) {
 
 io::Task<bool> feed_all(io::Loop& loop, const auth::Authenticator& munge, rpc::Address to, std::string cluster) {
   wire::PersistInit greeting;
-  greeting.version = wire::v22_05;
+  greeting.version = std::getenv("FEED_24_11") ? wire::v24_11 : wire::v22_05;
   greeting.cluster_name = cluster;
   greeting.persist_type = wire::persist_dbd;
   greeting.port = 6817;  // where a controller would listen; nobody does
