@@ -19,7 +19,7 @@ EXEMPT = {
     "they change nothing in FLURM": "REQUEST_TAKEOVER REQUEST_UPDATE_FRONT_END",
     "only slurmctld sends it; it has the handler of REQUEST_SHUTDOWN": "REQUEST_CONTROL",
 }
-EXTRA = "ScronParameters=enable\nSlurmSchedLogFile={work}/sched.log\n"
+EXTRA = "PriorityType=priority/basic\nScronParameters=enable\nSlurmSchedLogFile={work}/sched.log\n"
 
 # The command, its action, and the field of one of its changes with the old and the new value.
 CASES = (

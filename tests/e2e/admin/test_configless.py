@@ -106,10 +106,12 @@ class Configless(unittest.TestCase):
 
     def test_the_files_of_nodes_are_not_for_everybody(self):
         as_nobody = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
-        done = self.c.try_run("env", "-u", "SLURM_CONF", *enter(self.c, *as_nobody, "/usr/sbin/slurmd", "-D", "-N", "n3",
-                                                              "--conf-server", server_of(self.c)))
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn("Invalid user id", done.stderr)
+        slurmd = enter(self.c, *as_nobody, "/usr/sbin/slurmd", "-D", "-N", "n3", "--conf-server", server_of(self.c))
+        with open(self.c.work + "/refused.out", "w") as out:
+            node = self.enterContext(subprocess.Popen(["env", "-u", "SLURM_CONF", *slurmd], stderr=out))
+        self.addCleanup(node.kill)  # it retries for ever
+        self.c.wait_text("refused.out", "failed to load configs")
+        self.assertIn("Invalid user id", self.c.read("refused.out"))
 
 
 class Reconfiguration(unittest.TestCase):

@@ -6,13 +6,13 @@ import os
 import re
 import socket
 import ssl
-import subprocess
 import unittest
 
 from harness.cluster import wait_for
 from harness.observed import SAME_SITE, events
 from harness.side_by_side import SideBySide
-from harness.slurm_site import main
+from harness.slurm_site import RELEASE, main
+from harness.tls import openssl
 
 CONF = """HttpCertFile={dir}/etc/chain.pem
 HttpKeyFile={dir}/etc/key.pem
@@ -23,14 +23,13 @@ HttpServerName=cluster.invalid
 
 class Site(SideBySide):
     def __init__(self, more=""):
-        super().__init__("22.05", nodes=1, gpus=0, flurm_extra=CONF + more)
+        super().__init__(RELEASE, nodes=1, gpus=0, flurm_extra=CONF + more)
         self.issue("first")
 
     def issue(self, name, *options):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", "/CN=" + name, "-addext", "subjectAltName=DNS:cluster.invalid,IP:127.0.0.1",
-                        "-keyout", name + ".key", "-out", name + ".pem", *options],
-                       cwd=self.work, check=True, capture_output=True)
+        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                "-subj", "/CN=" + name, "-addext", "subjectAltName=DNS:cluster.invalid,IP:127.0.0.1",
+                "-keyout", name + ".key", "-out", name + ".pem", *options, cwd=self.work)
         self.write("chain.pem", self.read(name + ".pem"))
         self.write("key.pem", self.read(name + ".key"), secret=True)
 

@@ -71,6 +71,7 @@ class Check(unittest.TestCase):
 
     def test_taken(self):
         self.check(USUAL + "FastSchedule=1\n", True, "site.conf:6: warning: FastSchedule: ignored")
+        self.check(USUAL + "SchedulerAuth=x\n", True, "SchedulerAuth: ignored")  # Slurm 22.05 still accepts it
         self.check(USUAL + "TaskPlugin=affinity,cgroup\n", True)
         self.check(USUAL + "RebootProgram=again\nPowerAction=again Location=slurmd Program=/sbin/again\n", True)
         self.check(USUAL + "PartitionName=q TRESBillingWeights=CPU=.5,Mem=0.25GB,gres/gpu:a100=2\n", True)
@@ -90,9 +91,11 @@ class Check(unittest.TestCase):
             self.check(USUAL + line + "\n", False, said)
 
     def test_defaults_that_changed(self):
-        self.check(BARE, True, "select/linear, the default before 23.11 (the installed sinfo is version 22.05)")
-        self.check(BARE + "SelectTypeParameters=CR_CPU_Memory\n", True, "select/cons_tres", "older clients reject")
-        self.check(BARE + "MaxNodeCount=100\nNodeSet=s Feature=s\n", True, "select/cons_tres")
+        self.check(BARE, True, "select/cons_tres, the default since 23.11 (the installed sinfo is version 24.11)")
+        with tempfile.TemporaryDirectory() as folder, clients_of("22.05.8", folder):
+            self.check(BARE, True, "select/linear, the default before 23.11 (the installed sinfo is version 22.05)")
+            self.check(BARE + "SelectTypeParameters=CR_CPU_Memory\n", True, "select/cons_tres", "older clients reject")
+            self.check(BARE + "MaxNodeCount=100\nNodeSet=s Feature=s\n", True, "select/cons_tres")
         with tempfile.TemporaryDirectory() as folder:
             for release, select, priority in (("23.02.7", "linear", "basic"), ("23.11.0", "cons_tres", "multifactor"),
                                               ("broken", "linear", "basic")):
@@ -132,7 +135,7 @@ class Corrected(Compared):
              "CoreSpecCount=4")
     PARTITIONS = ("OverSubscribe=FORCE:2 Shared=NO", "Priority=5 PriorityTier=7", "DefMemPerNode=20 DefMemPerCPU=10",
                   "MaxMemPerCPU=300 MaxMemPerNode=900", "OverSubscribe=YES:1", "MinNodes=3 MaxNodes=2")
-    KEYS = ("FastSchedule=1", "SchedulerAuth=x", "MinJobAge=0", "JobRequeue=2", "MaxJobId=99999999", "TreeWidth=0",
+    KEYS = ("FastSchedule=1", "MinJobAge=0", "JobRequeue=2", "MaxJobId=99999999", "TreeWidth=0",
             "SchedulerTimeSlice=2", "SlurmdSyslogDebug=12", "DebugFlags=Task,Gres", "DefMemPerNode=100",
             "SelectTypeParameters=", "DownNodes=x0 Reason=fan")
     extra = "\n".join([
@@ -142,7 +145,9 @@ class Corrected(Compared):
 
     def test_keys(self):
         keys = [line.split("=")[0] for line in self.KEYS]
-        self.same("keys", *({key: shown.get(key) for key in keys} for shown in map(shown_config, self.both)))
+        ours, theirs = ({key: shown.get(key) for key in keys} for shown in map(shown_config, self.both))
+        self.assertEqual((ours.pop("TreeWidth"), theirs.pop("TreeWidth")), ("50", "16"))  # each uses its default
+        self.same("keys", ours, theirs)
 
     def test_nodes(self):
         wanted = r"\b(CPUTot|Sockets|Boards|ThreadsPerCore|AvailableFeatures|MemSpecLimit|CoreSpecCount|CpuBind)=(\S*)"

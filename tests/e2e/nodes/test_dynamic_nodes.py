@@ -6,6 +6,7 @@ import unittest
 
 from harness.cluster import ClusterTest, is_root, main, need_slurms_nodes, wait_for
 from harness.ports import free_port
+from harness.releases import with_hosts_usr
 
 
 class DynamicNodes(ClusterTest):
@@ -29,7 +30,8 @@ class DynamicNodes(ClusterTest):
         for part in ("State=FUTURE+DYNAMIC_NORM", "AvailableFeatures=x,y", "Weight=7", "RealMemory=1000", "Partitions=debug"):
             self.assertIn(part, record)
         self.assertEqual(self.partition_nodes(), "d[1-2],n[1-2]")
-        self.create("nodename=d1", "State=FUTURE")  # is there already
+        self.assertIn("already exists", self.c.refused("scontrol", "create", "nodename=d1", "State=FUTURE"))
+        self.c.run(*with_hosts_usr("scontrol", "create", "nodename=d1", "State=FUTURE"))  # no error before 23.11
         self.c.refused("scontrol", "create", "nodename=e[1-9]", "State=FUTURE")  # beyond MaxNodeCount
         self.create("nodename=e1", "State=FUTURE")
         self.assertEqual(self.shown(), ["d1", "d2", "e1", "n1", "n2"])
@@ -58,9 +60,10 @@ class DynamicNodes(ClusterTest):
         for words in (("create", "nodename=d1", "State=CLOUD"), ("delete", "nodename=n1")):
             self.assertIn("Invalid user id", self.c.refused("scontrol", *words, user="nobody"))
 
-    def test_a_cloud_node_is_not_listed_before_it_is_on(self):
+    def test_a_cloud_node_is_hidden_only_from_old_clients_before_it_is_on(self):
         self.create("nodename=c1", "State=CLOUD")
-        self.assertEqual(self.shown(), ["n1", "n2"])
+        self.assertEqual(self.shown(), ["c1", "n1", "n2"])
+        self.assertNotIn("NodeName=c1", self.c.run(*with_hosts_usr("scontrol", "-F", "show", "node")))
         self.assertEqual(self.partition_nodes(), "c1,n[1-2]")
         self.c.run("scontrol", "delete", "nodename=c1")
 

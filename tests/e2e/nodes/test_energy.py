@@ -133,7 +133,7 @@ class OfSteps(Energy):
         self.check(rows[job + ".batch"], 600)
         self.assertEqual(rows[job]["ConsumedEnergyRaw"], "1200")
         self.assertEqual(tres(rows[job]["AllocTRES"])["energy"], "1200")
-        self.assertEqual(tres(self.c.job(job)["TRES"])["energy"], "1200")
+        self.assertEqual(tres(self.c.job(job)["AllocTRES"])["energy"], "1200")
 
     def test_steps_of_a_job_add_up(self):
         job = self.c.submit("-N1", "-n1", "-o", "/dev/null", script=f"srun {self.task('one')}\nsrun {self.task('two')}")
@@ -206,7 +206,7 @@ class OfJobsWithAnExternStep(Energy):
 class WithoutCounters(unittest.TestCase):
     def test_nothing_is_known(self):
         with Measured(ours=True, nodes=1, extra="AcctGatherEnergyType=acct_gather_energy/pm_counters\n") as cluster:
-            self.assertEqual(cluster.node("n1")["CurrentWatts"], "n/s")
+            self.assertEqual(cluster.node("n1")["CurrentWatts"], "n/a")
             job = cluster.submit("-o", "/dev/null", script="srun sleep 60")
             wait_for(lambda: cluster.try_run("sstat", "-nP", "-j", job + ".0", "-o", "JobID").stdout.strip(), 30, "the step")
             form = "ConsumedEnergyRaw,TRESUsageInTot,TRESUsageOutTot"

@@ -9,7 +9,7 @@ import unittest
 
 from harness.cluster import wait_for
 from harness.side_by_side import SideBySide
-from harness.slurm_site import main
+from harness.slurm_site import RELEASE, main
 
 CONF = """JobAcctGatherType=jobacct_gather/linux
 JobAcctGatherFrequency=task=1,network=1,filesystem=1
@@ -69,7 +69,7 @@ def totals(rows, *items):
 class Hdf5(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.c = cls.enterClassContext(Profiled("22.05", nodes=2, gpus=0, extra=CONF))
+        cls.c = cls.enterClassContext(Profiled(RELEASE, nodes=2, gpus=0, extra=CONF))
 
     def test_sh5util_merges_and_extracts(self):
         job = self.c.srun("sleep 2; head -c 3M /dev/zero >/dev/null; sleep 2", "-N2", "-n3", "--profile=task",

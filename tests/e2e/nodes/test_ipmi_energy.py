@@ -64,7 +64,7 @@ class Ipmi(unittest.TestCase):
         self.configure("EnergyIPMIFrequency=1", "EnergyIPMITimeout=1", "EnergyIPMIPowerSensors=Node=3")
         self.wait_watts("40")
         self.bmc.set("hang", 0, 1)
-        self.wait_watts("n/s")
+        self.wait_watts("n/a")
         self.assertEqual(self.site.run("srun", "echo", "ran"), "ran\n")
         self.bmc.set("hang", 0, 0)
         self.wait_watts("40")

@@ -27,7 +27,8 @@ for name in ("stepd_getpw", "stepd_getgr", "stepd_gethostbyname"):
 spool, job, step, uid, user, gid, group = sys.argv[1:]
 job = job or os.environ["SLURM_JOB_ID"]
 version = c.c_uint16()
-fd = slurm.stepd_connect(spool.encode(), b"n1", (c.c_uint32 * 3)(int(job), 0xfffffffe, int(step)), c.byref(version))
+step_id = (c.c_uint32 * 6)(0, 0, int(job), 0xfffffffe, int(step))  # it begins with a SLUID
+fd = slurm.stepd_connect(spool.encode(), b"n1", step_id, c.byref(version))
 assert fd >= 0
 def name_in(record):
     return c.string_at(record[0]).decode() if record else "-"
@@ -74,16 +75,15 @@ class Names(ClusterTest):
         job, _ = sleeping_job(self.c, user=USER)
         users, groups, hosts = self.c.run(*self.asking(job, 0xfffffffb), user=USER).splitlines()
         self.assertEqual((users, hosts), ("- - - - -", "- - -"))
-        # Slurm 22.05 tells anybody of a group that he names; later releases do not.
-        self.assertEqual(groups, f"{self.group} {self.group} - -" if SLURMS_NODES else "- - - -")
+        self.assertEqual(groups, "- - - -")
 
     def test_scontrol_getent_and_gethost(self):
         job, _ = sleeping_job(self.c, user=USER)
         who = self.who
-        groups = [f"{grp.getgrgid(gid).gr_name}:x:{gid}:{USER}" for gid in set(os.getgrouplist(USER, who.pw_gid))]
+        groups = [f"{grp.getgrgid(gid).gr_name}:*:{gid}:{USER}" for gid in set(os.getgrouplist(USER, who.pw_gid))]
         lines = self.c.run("scontrol", "getent", "n1").strip().splitlines()
         self.assertEqual(lines[:4], [f"JobId={job}.batch:", "User:",
-                                     f"{USER}:x:{who.pw_uid}:{who.pw_gid}:{who.pw_gecos}:{who.pw_dir}:{who.pw_shell}",
+                                     f"{USER}:*:{who.pw_uid}:{who.pw_gid}:{who.pw_gecos}:{who.pw_dir}:{who.pw_shell}",
                                      "Groups:"])
         self.assertCountEqual(lines[4:], groups)
         self.assertEqual(self.c.run("scontrol", "gethost", "n1", "far").split(),
@@ -145,7 +145,7 @@ class NoNames(ClusterTest):
 @unittest.skipIf(SLURMS_NODES or not cluster.is_root(), "only root may adopt, and Slurm 22.05 has no ulimit_pam_adopt")
 class Adopted(unittest.TestCase):
     ADOPT = ("import ctypes as c, glob, sys; s = c.CDLL(glob.glob('/usr/lib/*/slurm-wlm/libslurmfull.so')[0]); "
-             "v = c.c_uint16(); step = (c.c_uint32 * 3)(int(sys.argv[2]), 0xfffffffe, 0xfffffffc); "
+             "v = c.c_uint16(); step = (c.c_uint32 * 6)(0, 0, int(sys.argv[2]), 0xfffffffe, 0xfffffffc); "
              "fd = s.stepd_connect(sys.argv[1].encode(), b'n1', step, c.byref(v)); "
              "sys.exit(s.stepd_add_extern_pid(fd, v, int(sys.argv[3])))")
 

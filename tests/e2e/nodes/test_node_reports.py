@@ -71,7 +71,7 @@ class Registration(unittest.TestCase):
             wait_for(lambda: not os.path.exists("/proc/" + self.c.read("pid").strip()), 30, "the end of the stray job")
             completed = self.c.wait_end(self.c.submit())["JobId"]
             self.register("n1", job=int(completed), cpus=1024, sockets=1024, memory=1 << 30)
-            self.c.run("srun", "true")
+            self.c.wait_state(self.c.submit(), "COMPLETED")  # not srun: the node now counts as one of 22.05
             self.assertEqual(set(re.findall(r"job.stray job_id=(\d+)", self.c.log("flurmctld"))), {running})
 
     def test_a_list_from_before_the_launch_loses_no_job(self):

@@ -54,8 +54,11 @@ class SpankCluster(Cluster):
         return [(part.split()[0], part) for part in parts]
 
 
-def plain(text, job):
-    """Without what differs from run to run."""
+def plain(c, text, job):
+    """Without what differs from run to run, and with a placeholder for each correct part of Slurm's version."""
+    version = c.run("sinfo", "-V").split()[-1]
+    for part, value in zip(("", "_MAJOR", "_MINOR", "_MICRO"), (version, *version.split("."))):
+        text = text.replace(f"S_SLURM_VERSION{part} rc=0 {value}\n", f"S_SLURM_VERSION{part} rc=0 INSTALLED\n")
     return re.sub(rf"(S_JOB_(ARRAY_)?ID rc=0) {job}$", r"\1 JOB", text, flags=re.M)
 
 
@@ -113,7 +116,7 @@ class Spank(ClusterTest):
                              ["task_init"] * tasks + ["task_init_privileged"] * tasks)
             self.assertGreater(order.index("task_init"), max(i for i, c in enumerate(order) if c == "task_post_fork"))
             text += "".join(f"node {node} {part}" for part in in_order(calls))
-        self.compare("step", plain(text, job))
+        self.compare("step", plain(self.c, text, job))
 
     def test_every_call_of_a_batch_job(self):
         job = self.c.submit("-o", "batch.out", "--witness-flag", script="echo $WITNESS", user=USER)
@@ -121,15 +124,15 @@ class Spank(ClusterTest):
         self.assertEqual(self.c.read("batch.out"), "task_init\n")
         text = "".join(in_order(self.wait_calls("remote.-5.0", "exit")))
         text = re.sub(r"/\S*/job\d+/slurm_script", "SCRIPT", text)
-        self.compare("batch", plain(text, job))
+        self.compare("batch", plain(self.c, text, job))
         text = "".join(part for _, part in self.wait_calls("remote.-4.0", "exit"))
-        self.compare("extern", plain(text, job))
+        self.compare("extern", plain(self.c, text, job))
 
     def test_calls_around_a_job(self):
         job = self.c.submit("--witness-flag", user=USER)
         self.c.wait_end(job)
         text = "".join(part for _, part in self.wait_calls("job_script.0.0", "job_epilog"))
-        self.compare("around_job", plain(text, job))
+        self.compare("around_job", plain(self.c, text, job))
 
     def test_daemon_begins_and_ends(self):
         self.assertEqual([call for call, _ in self.c.calls("slurmd.0.0")], ["init"] * 2)
@@ -156,8 +159,7 @@ class Spank(ClusterTest):
                 done = self.c.try_run("srun", "-w", "n1", "echo", "ran", user=USER)
                 self.assertEqual(done.stdout, "")
                 self.assertIn(complaint, done.stderr)
-                is_slurmd = cluster.REAL or cluster.REAL_NODES
-                self.assertEqual(done.returncode, int(call.startswith("task_init" if is_slurmd else ("task_", "user_"))))
+                self.assertEqual(done.returncode, 1)
         self.c.configure("fail=task_init", kind="optional")
         self.assertEqual(self.c.run("srun", "echo", "ran", user=USER), "ran\n")
 

@@ -4,6 +4,7 @@ accounting stay small, and serve others meanwhile."""
 from harness import bystander
 from harness.accounted import Accounted
 from harness.cluster import ClusterTest, main, wait_for
+from harness.releases import with_hosts_usr
 
 PEAK_MIB = 300
 REPEATS = "n[2" + ",2" * 60_000 + "]"
@@ -24,12 +25,12 @@ class Multiplied(ClusterTest):
         super().tearDown()
         self.assertLess(self.c.peak_mib("flurmctld"), PEAK_MIB)
 
-    def array(self, *lines, arguments=()):
+    def array(self, *lines, arguments=(), sbatch=("sbatch",)):
         """Of 400 tasks that wait."""
         path = self.c.work + "/array.sh"
         with open(path, "w") as file:
             file.write(script("--begin=now+1day", "--array=0-399", *lines))
-        return self.c.run("sbatch", "--parsable", path, *arguments).strip()
+        return self.c.run(*sbatch, "--parsable", path, *arguments).strip()
 
     def split(self, array):
         self.c.run("scontrol", "update", f"job={array}_[1-399]", "nice=1")
@@ -56,15 +57,17 @@ class Multiplied(ClusterTest):
 
     def test_a_long_command_line(self):
         names = [f"input-{number}.dat" for number in range(20_000)]
+        old_sbatch = with_hosts_usr("sbatch")  # only the jobs of 22.05 show their arguments
         with bystander.is_served_meanwhile(self.c):
-            array = self.array(arguments=names)
+            array = self.array(arguments=names, sbatch=old_sbatch)
             self.split(array)
             shown = self.c.run("squeue", "-h", "-j", array + "_7", "-o", "%o")
         self.assertRegex(shown, r"array.sh input-0.dat .* input-1000.dat .*\.\.\.\n$")
         recorded = wait_for(lambda: self.c.run("sacct", "-nPX", "-j", array + "_399", "-o", "submitline"))
         self.assertLess(len(recorded), 30_000)
-        alone = self.c.run("sbatch", "--parsable", "--array=0-1", self.c.work + "/array.sh", *names).strip()
+        alone = self.c.run(*old_sbatch, "--parsable", "--array=0-1", self.c.work + "/array.sh", *names).strip()
         self.assertTrue(self.c.run("squeue", "-h", "-j", alone, "-o", "%o").endswith(names[-1] + "\n"))
+        self.assertEqual(self.c.squeue("%o", "-j", self.array(arguments=names)), [[self.c.work + "/array.sh"]])
 
     def test_many_dependencies(self):
         first = self.c.submit("-H")

@@ -10,8 +10,9 @@ USER, OTHER = "daemon", "bin"
 ONE_REQUEST = "scontrol", "-v", "show", "licenses"
 
 
-def limited(options, **more):
-    return Configured("SlurmctldParameters=rl_enable," + options, **more)
+def limited(options, release="22.05"):
+    """Refusals can be counted only with the clients of 22.05. Later ones retry until they are served."""
+    return Configured("SlurmctldParameters=rl_enable," + options, release=release)
 
 
 def accepted(c, user, requests):

@@ -72,6 +72,7 @@ CLOSED = (("AllowGroups=root", USERS["owner"]), ("AllocNodes=elsewhere", USERS["
 
 REFUSALS = re.compile(r"permission denied|Invalid user id|Invalid --nice|only allowed for admins", re.I)
 REFUSING_CODES = {2002, 2010}  # ESLURM_ACCESS_DENIED, ESLURM_USER_ID_MISSING
+VERSION = 39 << 8  # 23.02, the oldest protocol that slurmctld 24.11 accepts
 
 
 class Site(Accounted):
@@ -121,8 +122,8 @@ class Site(Accounted):
         assert done.returncode == 0, f"{user}: {done.stderr}"
         return True
 
-    def code(self, user, kind, form, *numbers, payload=None):
-        kind, body = frames.ask(self, kind, struct.pack(form, *map(int, numbers)), user, payload=payload)
+    def code(self, user, kind, form, *numbers):
+        kind, body = frames.ask(self, kind, struct.pack(form, *map(int, numbers)), user, VERSION)
         has_code = kind in (frames.RESPONSE_SLURM_RC, 2203)  # RESPONSE_UPDATE_CRONTAB ends with it
         return int.from_bytes(body[-4:], "big") if has_code else 0
 
@@ -144,7 +145,7 @@ class Site(Accounted):
     def report(self, user, kind, body, no_usage=b""):
         """Of a job that there is not. slurmctld answers few of these, so its log has to tell."""
         seen = len(self.log("flurmctld"))
-        request = frames.frame(self, kind, no_usage + struct.pack(">I", 999999) + body, user)
+        request = frames.frame(self, kind, no_usage + struct.pack(">I", 999999) + body, user, version=VERSION)
         with frames.connect(frames.setting(self, "SlurmctldPort")) as connection:
             connection.sendall(request)
             connection.recv(1)
@@ -164,9 +165,7 @@ class Site(Accounted):
         return self.code(user, 2200, ">I", self.owner.pw_uid)
 
     def empty_crontab(self, user):
-        # slurmctld 22.05 packs its refusal from uninitialized stack memory, and crashes if it has just checked a hash.
-        payload = None if self.ours else struct.pack(">BH", 1, 2202)
-        return self.code(user, 2202, ">IHII", 0, 0, self.owner.pw_uid, self.owner.pw_gid, payload=payload)
+        return self.code(user, 2202, ">IHII", 0, 0, self.owner.pw_uid, self.owner.pw_gid)
 
 
 class OfSlurmctld(unittest.TestCase):
@@ -179,9 +178,7 @@ class OfSlurmctld(unittest.TestCase):
     def test_the_table(self):
         for request, allowed in RIGHTS:
             if request == "report_prolog" and not self.c.ours:
-                continue  # 22.05 takes it from anybody
-            if "suspend" in request and not self.c.ours:
-                allowed = OPERATORS  # later releases add coordinators
+                continue  # slurmctld takes it from anybody
             with self.subTest(request):
                 self.assertEqual({role for role, user in USERS.items() if self.c.allows(request, user)}, allowed)
 

@@ -1,22 +1,21 @@
-"""AuthAltTypes=auth/jwt: `scontrol token`, SLURM_JWT and slurmrestd, of 22.05 or the release in FLURM_CLIENTS."""
+"""AuthAltTypes=auth/jwt: `scontrol token`, SLURM_JWT and slurmrestd, of the release in FLURM_SLURM."""
 
 import base64
 import hmac
 import http.client
 import json
-import os
 import pathlib
 import re
 import subprocess
 import time
 import unittest
 
-from harness import debian13
 from harness.accounted import Accounted
 from harness.cluster import REAL, main, wait_for
 from harness.ports import free_port
+from harness.slurm_site import RELEASE
+from harness.tls import openssl
 
-RELEASE = os.environ.get("FLURM_CLIENTS", "22.05")
 API = {"22.05": "v0.0.38", "24.11": "v0.0.42", "26.05": "v0.0.45"}[RELEASE]
 SECRET = b"\0any bytes, and a line's end too\n"
 USER, OTHER = "daemon", "games"
@@ -31,13 +30,8 @@ def claims_of(token):
     return json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
 
 
-def openssl(*words, data=b""):
-    return subprocess.run(["openssl", *words], input=data, capture_output=True, check=True).stdout
-
-
 class Site(Accounted):
     def __init__(self):
-        self.root = None if RELEASE == "22.05" else debian13.folder()
         super().__init__(1, ours=True)
         self.key, self.pem, self.jwks = (pathlib.Path(self.folder, name) for name in ("key", "pem", "jwks"))
         self.key.touch(0o600)
@@ -53,8 +47,7 @@ class Site(Accounted):
             file.write(self.dbd_extra)
 
     def try_run(self, *argv, token=None, **options):
-        run = debian13.Debian13Cluster.try_run if self.root else Accounted.try_run
-        return run(self, *argv, env={"SLURM_JWT": token} if token else None, **options)
+        return super().try_run(*argv, env={"SLURM_JWT": token} if token else None, **options)
 
     def token(self, *words, user=USER):
         """Empty where there is none."""
@@ -81,8 +74,6 @@ class Site(Accounted):
     def start_slurmrestd(self):
         self.rest_port = free_port()
         who = ["setpriv", "--reuid=mail", "--regid=mail", "--clear-groups"]
-        if self.root:
-            who = ["unshare", "--mount", "sh", "-c", debian13.ENTER, "enter", self.root, self.folder, self.work, "mail"]
         env = {"PATH": "/usr/sbin:/usr/bin", "SLURM_CONF": self.conf, "SLURM_JWT": "daemon"}
         return subprocess.Popen([*who, "slurmrestd", "-a", "rest_auth/jwt", f"127.0.0.1:{self.rest_port}"], env=env)
 
@@ -232,7 +223,4 @@ class Tokens(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if RELEASE != "22.05":
-        debian13.mounts_or_stop()
-        debian13.folder()
     main()

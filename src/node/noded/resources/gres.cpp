@@ -90,10 +90,9 @@ Result<NodeResources> look_at_devices(std::vector<conf::NodeGres> records, std::
 static std::string flag_names(std::uint32_t flags) {
   using namespace gres_flag;
   static constexpr std::pair<std::uint32_t, std::string_view> kNames[] = {
-      {count_only, "CountOnly"},    {on_request, "Explicit"},   {has_file, "HAS_FILE"},
-      {has_type, "HAS_TYPE"},       {env_nvml, "ENV_NVML"},     {env_uuid, "UUID"},
-      {env_rsmi, "ENV_RSMI"},       {env_oneapi, "ENV_ONEAPI"}, {env_opencl, "ENV_OPENCL"},
-      {env_default, "ENV_DEFAULT"}, {shared, "SHARED"},         {one_sharing, "ONE_SHARING"}};
+      {count_only, "CountOnly"},  {on_request, "Explicit"},     {has_file, "HAS_FILE"}, {has_type, "HAS_TYPE"},
+      {env_nvml, "ENV_NVML"},     {env_uuid, "UUID"},           {env_rsmi, "ENV_RSMI"}, {env_oneapi, "ENV_ONEAPI"},
+      {env_opencl, "ENV_OPENCL"}, {env_default, "ENV_DEFAULT"}, {shared, "SHARED"},     {one_sharing, "ONE_SHARING"}};
   std::vector<std::string_view> names;
   for (const auto& [flag, name] : kNames)
     if (flags & flag) names.push_back(name);
