@@ -248,7 +248,9 @@ class Jobs(AsSlurmdbd):
         c.jobs_before = int(wait_for(lambda: c.sacct("--name=first", "-X", "-S", "now-1hour"), 30, "the first job")[0]["JobID"]) - 1
         failed = c.submit("-J", "fails", "--comment=a comment", "--wrap", "srun -n2 true; exit 3")
         c.wait_end(failed)
-        array = c.submit("--array=1-3%2", "-A", "science", "--qos=high", "--wrap", "exit 0", user="daemon")
+        # slurmctld reports the last task with a wrong submit time if it is split off in a later second.
+        array = c.submit("--array=1-3%2", "--begin=now+1", "-A", "science", "--qos=high", "--wrap", "exit 0",
+                         user="daemon")
         wait_for(lambda: not c.squeue("%i"), 30, "the end of the array")
         running = c.submit("-t5", "--wrap", "echo ready; sleep 300")
         c.wait_state(running, "RUNNING")

@@ -93,6 +93,19 @@ void touch_changed_times(Reporter& reporter, const std::optional<acct::Job>& old
   if (job.start || !waited_in_array) reporter.touch(job.start ? job.start : job.eligible);
 }
 
+/// When one pending task of an array remains, slurmctld 24.11 reports it before it has copied the job's details. The
+/// submit time is then the present, so only the SLUID identifies the record. Returns that record.
+std::optional<acct::Job> last_task_without_details(Reporter& reporter, const wire::DbdJobStart& m) {
+  if (m.array_job_id == 0 || !m.work_dir.empty() || m.start_time || m.db_index == 0) return std::nullopt;
+  store::JobFilter filter;
+  filter.clusters = {reporter.cluster};
+  filter.job_ids = {m.job_id};
+  filter.unfinished_only = true;
+  for (acct::Job& each : reporter.writer.jobs(filter))
+    if (each.job_id == m.job_id && each.sluid == m.db_index) return std::move(each);
+  return std::nullopt;
+}
+
 }  // namespace
 
 void Reporter::touch(TimeS when) {
@@ -114,6 +127,15 @@ Charged charged(const acct::Books& books, const std::string& cluster, const wire
 wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   wire::DbdIdRc answer;
   answer.job_id = m.job_id;
+  if (auto task = last_task_without_details(reporter, m)) {
+    task->array_task_id = m.array_task_id;
+    task->array_task_str.clear();
+    task->array_task_pending = 0;
+    task->modified = reporter.now;
+    reporter.writer.put(*task);
+    answer.db_index = task->db_index;
+    return answer;
+  }
   const bool resized = m.job_state & acct::job_resizing_flag;
   const bool known = m.db_index != 0 && m.db_index != kNoVal64;  // the controller has heard our number
   // A job that changed its size goes on in a record of its own, as if it had been submitted at that moment.
