@@ -93,6 +93,19 @@ void touch_changed_times(Reporter& reporter, const std::optional<acct::Job>& old
   if (job.start || !waited_in_array) reporter.touch(job.start ? job.start : job.eligible);
 }
 
+/// When one pending task of an array remains, slurmctld 24.11 reports it before it has copied the job's details. The
+/// submit time is then the present, so only the SLUID identifies the record. Returns that record.
+std::optional<acct::Job> last_task_without_details(Reporter& reporter, const wire::DbdJobStart& m) {
+  if (m.array_job_id == 0 || !m.work_dir.empty() || m.start_time || m.db_index == 0) return std::nullopt;
+  store::JobFilter filter;
+  filter.clusters = {reporter.cluster};
+  filter.job_ids = {m.job_id};
+  filter.unfinished_only = true;
+  for (acct::Job& each : reporter.writer.jobs(filter))
+    if (each.job_id == m.job_id && each.sluid == m.db_index) return std::move(each);
+  return std::nullopt;
+}
+
 }  // namespace
 
 void Reporter::touch(TimeS when) {
@@ -114,6 +127,15 @@ Charged charged(const acct::Books& books, const std::string& cluster, const wire
 wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   wire::DbdIdRc answer;
   answer.job_id = m.job_id;
+  if (auto task = last_task_without_details(reporter, m)) {
+    task->array_task_id = m.array_task_id;
+    task->array_task_str.clear();
+    task->array_task_pending = 0;
+    task->modified = reporter.now;
+    reporter.writer.put(*task);
+    answer.db_index = task->db_index;
+    return answer;
+  }
   const bool resized = m.job_state & acct::job_resizing_flag;
   const bool known = m.db_index != 0 && m.db_index != kNoVal64;  // the controller has heard our number
   // A job that changed its size goes on in a record of its own, as if it had been submitted at that moment.
@@ -185,6 +207,12 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   return answer;
 }
 
+/// The highest exit status counts, except that running out of memory replaces any other.
+static void raise_derived_exit_code(acct::Job& job, std::uint32_t status) {
+  if (status == kNoVal32) return;
+  if (status == kSigOom || job.derived_ec == kNoVal32 || status > job.derived_ec) job.derived_ec = status;
+}
+
 void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
   if (!m.end_time && !m.start_time) return;  // it never was
   acct::Job job = job_for(reporter, m.db_index, m.job_id, m.assoc_id, m.submit_time);
@@ -202,7 +230,7 @@ void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
     job.state = acct::job_revoked_flag;
   else
     job.state = m.job_state & acct::job_base_mask;
-  if (m.derived_ec != kNoVal32) job.derived_ec = m.derived_ec;
+  raise_derived_exit_code(job, m.derived_ec);
   keep_new(job.tres_alloc, m.tres_alloc_str);
   keep_new(job.derived_es, m.comment);
   keep_new(job.admin_comment, m.admin_comment);
@@ -374,8 +402,12 @@ void record_step_complete(Reporter& reporter, const wire::DbdStepComplete& m) {
     }
     reporter.writer.put(step);
   }
-  if (m.job_tres_alloc_str.empty()) return;
-  job.tres_alloc = m.job_tres_alloc_str;
+  // The steps of a cancelled job end after the job's own end was reported.
+  const bool counts = m.exit_code != 0 && m.step_id.step_id != kBatchStep && m.step_id.step_id != kExternStep &&
+                      reports_as(reporter, wire::v24_05);
+  if (!counts && m.job_tres_alloc_str.empty()) return;
+  if (counts) raise_derived_exit_code(job, m.exit_code);
+  keep_new(job.tres_alloc, m.job_tres_alloc_str);
   reporter.writer.put(job);
 }
 
