@@ -338,8 +338,7 @@ class Typos {
       return;
     std::string base(kBases.contains(row.file) ? kBases.at(row.file) : "");
     // A second list of rules is an error of its own, which would hide a lenient parser.
-    if (const std::string& key = row.within.empty() ? row.name : row.within;
-        key == "PrologFlags" || key == "TaskPlugin")
+    if (const std::string key(row.within.empty() ? row.name : row.within); key == "PrologFlags" || key == "TaskPlugin")
       base = std::regex_replace(base, std::regex(key + "=.*\n"), "");
     std::string start = beginnings(row).front(), value = row.within.empty() || start.ends_with(' ') ? "=1" : "";
     bool is_valid = false;
