@@ -19,6 +19,7 @@ constexpr std::uint64_t kCopyOverdueMs = 1000, kCopyRetryMs = 1000;
 constexpr unsigned kWritesPerTending = 8;
 constexpr std::size_t kCopiedEntriesMax = 65'536, kCopiedBytesMax = std::size_t{8} << 20;
 constexpr std::size_t kCopiedSnapshotPieceBytes = std::size_t{1} << 20;
+constexpr std::uint64_t kPresenceCheckMs = 2000;
 
 /// The last entry that both logs have. nullopt: there is none among those that are in memory.
 std::optional<raft::Index> last_common(const wal::Log& copy, const raft::Entries& entries) {
@@ -35,6 +36,7 @@ struct LogCopy::Files {
   Result<void> open(const Identity& wanted, bool may_create);
   Result<void> start_again();
   Result<void> copy_snapshot_piece();
+  Result<void> check_presence();
   void close();
 
   std::string directory;
@@ -48,6 +50,7 @@ struct LogCopy::Files {
   std::unique_ptr<wal::SnapshotWriter> writer{};
   bool has_marker = false, needs_tending = true;
   unsigned writes = 0;
+  std::uint64_t check_at_ms = 0;
   raft::Place confirmed{};
 };
 
@@ -78,6 +81,15 @@ Result<void> LogCopy::Files::start_again() {
   has_marker = false;
   FLURM_TRY_VOID(retire_copy(*folder));
   FLURM_TRY(log, wal::Log::open(*folder, options));
+  return {};
+}
+
+/// Writes to deleted files succeed.
+Result<void> LogCopy::Files::check_presence() {
+  const std::string path = shared.path + "/" + shared.own_copy;
+  FLURM_TRY(const std::shared_ptr<wal::Folder> present, open_folder(path, wal::Access::read));
+  FLURM_TRY(const std::optional<Mark> mark, read_mark(*present));
+  if (!mark) return fail(Errc::io, "the files in {} were deleted", path);
   return {};
 }
 
@@ -162,6 +174,10 @@ LogCopy::Job LogCopy::next_job(const raft::Core& core, const Identity& identity)
     // see.
     const bool may_create = options_.shared.other_copy.empty() || !continues_alone(core, options_.self);
     return [identity, may_create](Files& files) { return files.open(identity, may_create); };
+  }
+  if (const std::uint64_t now_ms = io::monotonic_ms(); files_->has_marker && now_ms >= files_->check_at_ms) {
+    files_->check_at_ms = now_ms + kPresenceCheckMs;
+    return &Files::check_presence;
   }
   Job write = next_write(core);
   const bool lacks_snapshot = core.snapshot() > (files_->log->snapshot() ? files_->log->snapshot()->index : 0);
