@@ -34,7 +34,12 @@ class Pass::Examination {
     out_.is_guessed = out_.forecast && waits_for_unlimited(*out_.forecast);
     if (pass_.answers_[place_].makes_way) {
       if (waits_out_pause()) return std::move(out_);
-      Obstacle& leaving = add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.");
+      const auto nodes = cluster_.nodes_of(out_.forecast ? out_.forecast->nodes : "");
+      const std::string epilog = nodes ? nodes_in_epilog(*nodes) : "";
+      Obstacle& leaving =
+          epilog.empty() ? add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.")
+                         : add(JobReason::resources, "The job is waiting for other jobs to release their nodes.",
+                               epilog.substr(1));
       for (const Preempted& each : plan_.preempted)
         if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
       return std::move(out_);

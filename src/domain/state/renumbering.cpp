@@ -6,6 +6,7 @@
 
 #include "fmt/format.h"
 #include "model/format.hpp"
+#include "model/passing_fault.hpp"
 #include "state/edit.hpp"
 
 namespace flurm::state {
@@ -38,6 +39,11 @@ bool has_job_with_outdated_devices(const ClusterState& state, const model::Node&
 }
 
 }  // namespace
+
+bool has_lasting_drain(const ClusterState& state, const model::Node& node) {
+  const bool ends_by_itself = node.reason.ends_with(kRenumberedReason) || node.reason.contains(model::kResumesItself);
+  return node.has(model::node_flag::drain) && !(state.format >= model::kSafeDefaults && ends_by_itself);
+}
 
 bool has_outdated_devices(const ClusterState& state, const model::Node& node, const model::NodeShare& share) {
   if (share.gres.empty()) return false;

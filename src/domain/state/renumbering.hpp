@@ -10,6 +10,9 @@ namespace flurm::state {
 /// To be called for each change of a node, before `node` is stored.
 void follow_renumbering(const ClusterState& state, const model::Node& before, model::Node& node);
 
+/// Whether the node stays out of service until an administrator resumes it.
+bool has_lasting_drain(const ClusterState& state, const model::Node& node);
+
 /// Whether the share's devices have other numbers on the node than when they were allocated.
 bool has_outdated_devices(const ClusterState& state, const model::Node& node, const model::NodeShare& share);
 

@@ -49,6 +49,17 @@ TEST(Renumbering, a_removed_gpu_drains_the_node_until_the_job_is_gone) {
   EXPECT_EQ(w.shown(plain), "RUNNING");
 }
 
+TEST(Renumbering, a_failed_epilog_outlasts_the_drain) {
+  RenumberingWorld w;
+  const JobId id = w.running_on_t4(3);
+  w.configure("gpu:a100:2,gpu:t4:1");
+  w.report(2, 1);
+  w.end(id);
+  w.run(NodeCleaned{.job = id, .node = 0, .epilog_rc = 1});
+  EXPECT_FALSE(w.is_usable());
+  EXPECT_EQ(w.state.node(0)->reason, "Epilog error");
+}
+
 TEST(Renumbering, so_does_a_device_that_becomes_another_type) {
   RenumberingWorld w;
   const JobId id = w.running_on_t4(2);

@@ -7,6 +7,7 @@
 #include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "state/reboot.hpp"
+#include "state/renumbering.hpp"
 #include "state/reports.hpp"
 #include "state/retries.hpp"
 #include "state/steps.hpp"
@@ -125,7 +126,7 @@ Reply apply_to(ClusterState& state, const EndBatch& command) {
 Reply apply_to(ClusterState& state, const NodeCleaned& command) {
   if (command.epilog_rc != 0 && state.node(command.node)) {
     edit_node(state, command.node, [&](model::Node& node) {
-      if (node.has(model::node_flag::drain)) return;
+      if (has_lasting_drain(state, node)) return;
       node.flags |= model::node_flag::drain;
       node.reason = "Epilog error";
       node.reason_uid = state.settings.slurm_user;

@@ -10,12 +10,12 @@
 
 #include "exec/fd.hpp"
 #include "exec/spawn.hpp"
+#include "model/passing_fault.hpp"
 #include "noded/context/node_context.hpp"
 
 namespace flurm::noded {
 
-/// Ends the reason for a fault whose repair the daemon notices.
-inline constexpr std::string_view kResumesItself = " (resumes automatically)";
+using model::kResumesItself;
 
 /// The reason with which a node is drained.
 inline std::string launch_fault(const std::string& cause) { return "Cannot launch jobs: " + cause; }
