@@ -131,7 +131,7 @@ void add_failed_nodes(Report& report, const State& state, PolicyMode mode, const
   Json list = Json::list();
   for (const Streak& streak : user->streaks) {
     if (!streak.avoids_at(now)) continue;
-    const TimeS until = streak.paused_until(job.state.pending() ? job.submit_time : now);
+    const TimeS until = streak.paused_until(job.state.pending() ? job.submit_time : now, model::array_id_of(job));
     const std::string text = fmt::format(
         "The last {} runs of this user on {} failed. {}The user's jobs prefer other nodes until one succeeds there.",
         streak.failures, streak.node,

@@ -15,6 +15,8 @@ std::string_view event_name(NodeHealth::Event::Kind kind) {
   return kNames[index < kNames.size() ? index : 0];
 }
 
+JobId array_id_of(const Job& job) { return job.array ? job.array->array_job : JobId{}; }
+
 TimeS retry_paused_until(const Job& job) {
   if (!job.recovery || job.recovery->avoided_nodes.empty()) return {};
   return std::max(job.eligible_time, job.submit_time) + avoidance_pause_s(job.recovery->retries - 1U);
@@ -61,6 +63,7 @@ void fields(codec::Archive& ar, UserFailures::Streak& streak) {
   ar("can_confirm", streak.can_confirm);
   ar("pauses", streak.pauses, codec::since(kSafeDefaults));
   ar("newest_submission", streak.newest_submission, codec::since(kSafeDefaults));
+  ar("failed_array", streak.failed_array, codec::since(kSafeDefaults));
   ar("works_elsewhere", streak.works_elsewhere, codec::since(kSafeDefaults));
 }
 

@@ -64,6 +64,9 @@ constexpr std::int64_t avoidance_pause_s(std::uint32_t earlier_pauses) {
 /// After a pause, the node gets one run of the user, and further ones when that has lasted so long.
 inline constexpr std::int64_t kTrialRunS = 10;
 
+/// The ID of the job's array; 0: it belongs to none.
+JobId array_id_of(const Job& job);
+
 /// Until when a pending retry waits for other nodes than those that have failed it; 0: it avoids none.
 TimeS retry_paused_until(const Job& job);
 
@@ -87,13 +90,16 @@ struct UserFailures {
     bool can_confirm = true;   ///< the runs had no other node, and no run has succeeded elsewhere since it is avoided
     std::uint32_t pauses = 0;  ///< that were followed by another failure
     TimeS newest_submission;   ///< of the jobs that have failed
+    JobId failed_array;        ///< of the last run that has failed; 0: that was no array task
     bool works_elsewhere = false;  ///< a run has succeeded on another node since the first failure
     /// The user's jobs prefer other nodes.
     bool avoids_at(TimeS now) const { return is_avoided && now < last + kAvoidsS; }
     /// Until when a job that was submitted at that time waits for other nodes. If nothing suggests that the node is at
-    /// fault, a new job may be the corrected one, and its pause has not grown.
-    TimeS paused_until(TimeS submitted) const {
-      return last + avoidance_pause_s(submitted > newest_submission && !works_elsewhere ? 0 : pauses);
+    /// fault, a new job may be the corrected one, and its pause has not grown. Nor has that of a job outside the array
+    /// that fails.
+    TimeS paused_until(TimeS submitted, JobId array = {}) const {
+      const bool is_other = submitted > newest_submission || (failed_array.v != 0 && array != failed_array);
+      return last + avoidance_pause_s(is_other && !works_elsewhere ? 0 : pauses);
     }
     bool operator==(const Streak&) const = default;
   };

@@ -126,6 +126,7 @@ Streak& streak_on(UserFailures& user, const std::string& node) {
 void extend_pause(const WeighedRun& run, Streak& streak) {
   if (streak.is_avoided && run.now - streak.last >= model::avoidance_pause_s(0)) ++streak.pauses;
   streak.newest_submission = std::max(streak.newest_submission, run.submitted);
+  streak.failed_array = run.array;
 }
 
 /// A user who would avoid more than half of the nodes has a fault of their own, until a run succeeds. Without pauses,

@@ -22,6 +22,7 @@ struct WeighedRun {
   std::size_t cluster_nodes = 0;
   bool keeps_pauses = false;  ///< the state format has them
   TimeS submitted;
+  JobId array;
 };
 
 struct NodeOfRun {

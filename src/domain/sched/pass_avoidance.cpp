@@ -24,7 +24,7 @@ Pass::Avoidance Pass::avoidance_of(const model::Job& job) const {
   for (const model::UserFailures::Streak& streak : user->streaks) {
     const NodeIndex node = streak.avoids_at(now_) ? cluster_.index_of(streak.node) : kNoNode;
     if (node == kNoNode) continue;
-    const TimeS until = streak.paused_until(job.submit_time);
+    const TimeS until = streak.paused_until(job.submit_time, model::array_id_of(job));
     add(node, until > now_ ? until : end_of_trial(uid, node, streak.last));
   }
   return found;

@@ -143,7 +143,8 @@ class Replay {
                                                if (!user) return;
                                                for (const model::UserFailures::Streak& streak : user->streaks)
                                                  for (const TimeS submitted : {TimeS{}, kNever})
-                                                   if (streak.is_avoided) watch_pause(streak.paused_until(submitted));
+                                                   if (streak.is_avoided)
+                                                     watch_pause(streak.paused_until(submitted, streak.failed_array));
                                              });
     watched_users_ = state_.user_failures;
   }

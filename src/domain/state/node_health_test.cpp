@@ -81,6 +81,15 @@ TEST(NodeHealth, a_pause_grows_once_for_each_round_of_failures) {
   }
 }
 
+TEST(NodeHealth, the_pause_of_a_job_beside_a_failing_array_does_not_grow) {
+  model::UserFailures::Streak streak{
+      .last = TimeS{100}, .pauses = 3, .newest_submission = TimeS{50}, .failed_array = JobId{7}};
+  EXPECT_EQ(streak.paused_until(TimeS{50}, JobId{7}), TimeS{460});
+  EXPECT_EQ(streak.paused_until(TimeS{50}), TimeS{145});
+  streak.works_elsewhere = true;
+  EXPECT_EQ(streak.paused_until(TimeS{50}), TimeS{460});
+}
+
 TEST(NodeHealth, a_user_avoids_up_to_half_of_the_nodes) {
   HealthWorld w;
   for (model::NodeId node = 0; node < 4; ++node) w.runs(10, 1, node, true);

@@ -257,7 +257,8 @@ std::string weigh_run(ClusterState& state, const Job& job, Outcome outcome) {
                                  .is_outage = outcome == Outcome::node,
                                  .cluster_nodes = state.nodes.size(),
                                  .keeps_pauses = keeps_pauses,
-                                 .submitted = job.submit_time};
+                                 .submitted = job.submit_time,
+                                 .array = model::array_id_of(job)};
   const recovery::Weighing result = recovery::weigh_run(run, nodes, user);
   if (!known || user != *known)
     state.user_failures.set(uid, std::make_shared<const model::UserFailures>(std::move(user)));
