@@ -709,7 +709,7 @@ io::Task<Result<void>> Core::reread(bool checks_books) {
   co_await loading;
   if (!loaded) co_return std::unexpected(loaded.error());
   if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
-    for (const auto check : {check_partition_qos, check_denied_qos})
+    for (const auto check : {check_partition_qos, check_denied_names})
       if (const auto known = check(*loaded->config, *state->books); !known)
         co_return fail(known.error().code, "{}; the previous configuration remains in effect", known.error().text);
   if (conf::changes_identity(*controller_.config, *loaded->config))

@@ -132,6 +132,9 @@ class PartitionReader {
     if (!part.qos.empty() && config_.accounting_storage_type != "accounting_storage/slurmdbd")
       report.critical("QOS", fmt::format("there is no QOS {} without AccountingStorageType=accounting_storage/slurmdbd",
                                          part.qos));
+    for (const auto& [key, list] : {std::pair{"DenyAccounts", &part.deny_accounts}, {"DenyQos", &part.deny_qos}})
+      if (!list->empty() && config_.accounting_storage_type != "accounting_storage/slurmdbd")
+        report.critical(key, "is not enforced without AccountingStorageType=accounting_storage/slurmdbd", key);
     if (part.is_default)
       for (PartitionDef& other : config_.partitions)
         if (std::exchange(other.is_default, false))

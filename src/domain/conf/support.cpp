@@ -132,7 +132,8 @@ void report_setting(const Setting& setting, const Report& report) {
   if (setting.within == "DebugFlags" || may_be_slurms(setting, suggestion))
     report.warning(key, message + suggestion);
   else
-    report.critical(key, fmt::format("{}is unknown{}", subject, suggestion), waiver);
+    report.critical(key, fmt::format("{}is unknown{}", subject, suggestion),
+                    suggestion.contains(" belongs ") ? "" : waiver);
 }
 
 /// NodeName="n1 BasePath=/a" names two nodes, and sets no path.

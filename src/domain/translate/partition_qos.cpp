@@ -13,11 +13,16 @@ Result<void> check_partition_qos(const conf::Config& config, const acct::Books& 
   return {};
 }
 
-Result<void> check_denied_qos(const conf::Config& config, const acct::Books& books) {
-  for (const conf::PartitionDef& partition : config.partitions)
+Result<void> check_denied_names(const conf::Config& config, const acct::Books& books) {
+  for (const conf::PartitionDef& partition : config.partitions) {
     for (const std::string_view name : conf::split_list(partition.deny_qos))
       if (const acct::Qos* qos = books.find_qos(std::string(name)); !qos || qos->deleted)
         return fail(Errc::invalid_qos, "partition {} has DenyQos={}, which does not exist", partition.name, name);
+    for (const std::string_view name : conf::split_list(partition.deny_accounts))
+      if (books.account_assocs(std::string(name)).empty())
+        return fail(Errc::invalid_account, "partition {} has DenyAccounts={}, which does not exist", partition.name,
+                    name);
+  }
   return {};
 }
 

@@ -10,7 +10,7 @@ namespace flurm::ctld {
 /// Source: slurm 22.05 src/slurmctld/read_config.c _build_single_partitionline_info().
 Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books);
 
-/// The same for DenyQos, where a misspelt name opens the partition.
-Result<void> check_denied_qos(const conf::Config& config, const acct::Books& books);
+/// The same for DenyQos and DenyAccounts, where a misspelt name opens the partition. Errors also: invalid_account.
+Result<void> check_denied_names(const conf::Config& config, const acct::Books& books);
 
 }  // namespace flurm::ctld

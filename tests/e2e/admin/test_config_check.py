@@ -51,7 +51,9 @@ class ConfigCheck(unittest.TestCase):
                                        ("PrivateData=jobs\nPrivateData=usage,Jobs", 0, "0 errors"),
                                        ("TaskPlugin=task/none\nTaskPlugin=task/affinity", 0, "0 errors"),
                                        ("PartitionName=a DenyQos=x DenyQos=y", 1, "'x' is lost"),
-                                       ("PartitionName=a DenyQos=x\nPartitionName=b DenyQos=y", 0, CLEAN)):
+                                       ("PartitionName=a DenyAccounts=x", 1, "DenyAccounts: is not enforced without"),
+                                       ("PartitionName=a DenyQos=x\nPartitionName=b DenyQos=y\n"
+                                        "AccountingStorageType=accounting_storage/slurmdbd", 0, CLEAN)):
             with self.subTest(lines):
                 self.write("slurm.conf", USUAL + lines)
                 self.expect(status, pattern)
