@@ -13,6 +13,7 @@ struct BackupOptions {
   std::string file;
   std::string next_job_id;  ///< of a restore, like the following
   bool dry_run = false, no_hold = false;
+  bool replaces_older = false;  ///< then a contradicted state is an error
 };
 
 /// Asks the first controller that can be reached for everything that is acknowledged by now, checks what came and puts it

@@ -12,6 +12,7 @@
 #include "conf/other_conf.hpp"
 #include "conf/slurm_conf.hpp"
 #include "exec/new_file.hpp"
+#include "exec/plugstack.hpp"
 #include "exec/program.hpp"
 #include "exec/spawn.hpp"
 
@@ -49,10 +50,12 @@ Result<Paths> configuration_files(const std::string& slurm_conf) {
     return read_conf(path);
   };
   std::vector<conf::Diagnostic> problems;
+  std::string plugstack = directory / "plugstack.conf";
   if (is_present(main_file)) {
     FLURM_TRY(const std::string text, read(main_file));
     FLURM_TRY(const conf::Config config, conf::parse_slurm_conf(text, main_file, read, problems));
     add_token_keys(paths, config.authalt_params);
+    if (!config.plugstack.empty()) plugstack = config.plugstack;
     if (const std::string key = config.state_save_location + "/jwt_hs256.key"; is_present(key)) paths.insert(key);
   }
   if (const std::string file = directory / "slurmdbd.conf"; is_present(file)) {
@@ -60,9 +63,13 @@ Result<Paths> configuration_files(const std::string& slurm_conf) {
     FLURM_TRY(const conf::SlurmdbdConf dbd, conf::parse_slurmdbd_conf(text, file, read, problems));
     add_token_keys(paths, dbd.auth_alt_parameters);
   }
-  for (const char* name : {"flurm.conf", "gres.conf", "cgroup.conf", "topology.conf", "job_container.conf"})
-    if (const std::string file = directory / name; is_present(file))
+  for (const std::string& file : Paths(paths))
+    if (file.ends_with(".conf") && file != plugstack)
       std::ignore = conf::includes_in_place(read(file).value_or(""), file, read);
+  std::vector<std::string> malformed;
+  FLURM_TRY(const auto plugins, exec::read_plugstack(plugstack, malformed));
+  if (is_present(plugstack)) paths.insert(plugstack);
+  for (const exec::PlugstackEntry& each : plugins) paths.insert(each.file);
   if (constexpr const char* kEnvironment = "/etc/flurm/flurm.env"; is_present(kEnvironment)) paths.insert(kEnvironment);
   return paths;
 }

@@ -121,7 +121,7 @@ Result<void> backup_rotate(const RotationOptions& options) {
   // The state comes first: a restore compares it with accounting, which should be the newer one.
   if (!has_dbd || std::filesystem::exists(slurm_conf, error))
     parts.push_back(rotate_kind(options, kStateBackupName, [&](const std::string& file) {
-      return backup_create({.local_dir = options.local_dir, .file = file});
+      return backup_create({.local_dir = options.local_dir, .file = file, .replaces_older = true});
     }));
   if (has_dbd) std::ranges::move(rotate_accounting(options, dbd_conf), std::back_inserter(parts));
   parts.push_back(rotate_configuration(options, slurm_conf));

@@ -27,13 +27,15 @@ io::Task<http::Response> set_drain(Core& core, Audit audit, state::SetDrain comm
 }
 
 /// Everything that was acknowledged to anybody before this was asked is in it.
-io::Task<http::Response> back_up(Core& core) {
+io::Task<http::Response> back_up(Core& core, bool replaces_older) {
   auto fencing = core.replica().leader_proxy().fence(io::Deadline::in_ms(kFenceMs));
   const Result<void> current = co_await fencing;
   if (!current)
     co_return control_failed(
         Error{current.error().code, current.error().text + "; this controller's state may be stale"});
   const Replica::Snapshot state = core.replica().snapshot();
+  if (replaces_older && state->lineage.is_contradicted())
+    co_return control_failed(Error{Errc::outdated, state->lineage.contradiction()});
   const std::uint64_t index = core.replica().applied();
   auto packing = io::on_worker(core.controller().loop, [state, index] {
     return replog::seal_backup({.cluster = state->settings.cluster_name, .format = state->format, .index = index,
@@ -89,11 +91,14 @@ io::Task<http::Response> reset_time(Core& core) {
 }
 
 io::Task<http::Response> accept_state(Core& core) {
+  const bool was_contradicted = core.replica().lineage().is_contradicted();
   auto proposal = core.replica().propose(state::AcceptState{});
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return control_failed(reply.error());
   log(Level::warn, "ctld.state_accepted");
-  co_return control_done("the controllers' state now overrules the nodes; jobs that it lacks will be terminated");
+  co_return control_done(
+      fmt::format("the controllers' state now overrules the nodes; jobs that it lacks will be terminated{}",
+                  was_contradicted ? ". Pending jobs may have run, and are held until 'scontrol release'" : ""));
 }
 
 io::Task<http::Response> accept_database(Core& core) {
@@ -127,7 +132,9 @@ void add_orders(Control& control, Core& core) {
     auto setting = set_drain(core, std::move(audit), {true, std::move(reason)});
     co_return co_await setting;
   });
-  control.on("/api/backup", [&core](std::uint32_t, Arguments) { return back_up(core); });
+  control.on("/api/backup", [&core](std::uint32_t, const Arguments& arguments) {
+    return back_up(core, arguments.flag("replaces_older"));
+  });
   control.on("/api/slurm-conf",
              [&core](std::uint32_t, const Arguments&) { return loaded_slurm_conf(core.controller()); });
   control.on("/api/scheduler/run-cycle", [&core](std::uint32_t, Arguments) { return run_cycle(core); });

@@ -180,11 +180,6 @@ void replace_sluids(Controller& c, Call& call) {
                        });
 }
 
-bool is_about_lost_job(Controller& c, const Call& call) {
-  return c.replica.lineage().is_contradicted() ||
-         (call.type == MsgType::REQUEST_COMPLETE_BATCH_SCRIPT && state::is_unused(*c.replica.snapshot()));
-}
-
 /// Without a quorum, only what describes the cluster is read from the local state. Clients take a job that is missing
 /// from a list for one that has ended, and act on its state.
 bool allows_stale_state(const Call& call) {
@@ -203,6 +198,20 @@ bool allows_stale_state(const Call& call) {
     default:
       return false;
   }
+}
+
+/// A contradicted state is a stale one. Submissions go on, because their rejection gives the cause.
+bool needs_other_state(Controller& c, const Call& call) {
+  using enum MsgType;
+  if (!c.replica.lineage().is_contradicted())
+    return call.type == REQUEST_COMPLETE_BATCH_SCRIPT && state::is_unused(*c.replica.snapshot());
+  constexpr std::array kServed{REQUEST_SUBMIT_BATCH_JOB,
+                               REQUEST_SUBMIT_BATCH_HET_JOB,
+                               REQUEST_RESOURCE_ALLOCATION,
+                               REQUEST_HET_JOB_ALLOCATION,
+                               REQUEST_PING,
+                               REQUEST_RECONFIGURE};
+  return !allows_stale_state(call) && std::ranges::count(kServed, call.type) == 0;
 }
 
 }  // namespace
@@ -246,13 +255,15 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
         {{"type", wire::msg_type_name(call.type)}, {"uid", call.uid}, {"peer", call.peer}});
     co_return rc_answer(call, route.refusal);
   }
-  // A node forgets what was answered, and the right state may need it. Its registration shows which state that is.
-  if (route.of == Of::node && call.type != MsgType::MESSAGE_NODE_REGISTRATION_STATUS) {
+  // A node's registration shows whether the state is the right one.
+  if (route.of != Of::process && call.type != MsgType::MESSAGE_NODE_REGISTRATION_STATUS) {
     if (NodeStamps& stamps = controller.leader.delivery().stamps(); stamps.needs_survey()) {
       auto surveying = stamps.survey();
       co_await surveying;
     }
-    if (is_about_lost_job(controller, call)) co_return Answer::none();
+    // A node forgets what was answered, and the right state may need it.
+    if (needs_other_state(controller, call))
+      co_return route.of == Of::node ? Answer::none() : rc_answer(call, Errc::controller_unreachable);
   }
   if (route.of != Of::process) replace_sluids(controller, call);
   if (auto elsewhere = redirect(controller, call)) co_return std::move(*elsewhere);

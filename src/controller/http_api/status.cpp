@@ -63,7 +63,9 @@ std::vector<health::Problem> health_problems(const Observed& now) {
   if (state.lineage.is_contradicted()) all.push_back({state.lineage.contradiction(), unhealthy});
   for (const std::string& name : process.unreached) all.push_back({"controller " + name + " is unreachable"});
   const health::Problem no_accounting{"the accounting daemon is unreachable"};  // AccountingLink adds it after a delay
-  if (process.lacks_accounting && std::ranges::count(all, no_accounting) == 0) all.push_back(no_accounting);
+  const bool is_unused_on_purpose = state.lineage.is_contradicted() || state.database.is_refusing;
+  if (process.lacks_accounting && !is_unused_on_purpose && std::ranges::count(all, no_accounting) == 0)
+    all.push_back(no_accounting);
   if (process.serves && !process.leads && state.settings.accounting && has_old_records(state))
     all.push_back({"accounting records have been queued for more than a minute"});
   for (const auto& [id, sibling] : state.federation.siblings)

@@ -72,6 +72,31 @@ io::Task<Result<wire::DatabaseIdentity>> DatabaseGuard::query(std::uint64_t leas
                : fail(rc.error());
 }
 
+io::Task<Result<acct::Books>> DatabaseGuard::read_associations() {
+  const wire::AssocCond all{.cluster_list = {context_.config->cluster_name}, .with_deleted = true};
+  FLURM_AWAIT(const rpc::Response response, link_.ask(wire::MsgType::DBD_GET_ASSOCS, all));
+  if (!response.is<wire::AssocList>())
+    co_return fail(Errc::db_connection, "cannot read the associations of the accounting database");
+  auto converting = io::on_worker(context_.loop, [&response] {
+    acct::Books books;
+    for (const wire::AssocRec& each : response.as<wire::AssocList>().list) books.set_assoc(acct::received(each));
+    return books;
+  });
+  co_return co_await converting;
+}
+
+io::Task<Result<std::string>> DatabaseGuard::find_missing_name() {
+  FLURM_AWAIT(acct::Books offered, read_associations());
+  const wire::QosCond all{};
+  FLURM_AWAIT(const rpc::Response response, link_.ask(wire::MsgType::DBD_GET_QOS, all));
+  if (!response.is<wire::QosList>())
+    co_return fail(Errc::db_connection, "cannot read the QOS of the accounting database");
+  for (const wire::QosRec& each : response.as<wire::QosList>().list) offered.qos.set(each.id, acct::received(each));
+  const auto state = context_.replica.snapshot();
+  auto comparing = io::on_worker(context_.loop, [&] { return state::name_missing_for_jobs(*state, offered); });
+  co_return co_await comparing;
+}
+
 io::Task<Result<std::string>> DatabaseGuard::find_mismatch(wire::DatabaseIdentity found) {
   const auto state = context_.replica.snapshot();
   const state::Database& known = state->database;
@@ -87,16 +112,9 @@ io::Task<Result<std::string>> DatabaseGuard::find_mismatch(wire::DatabaseIdentit
   }
   if (are_identified) co_return found.position < known.position ? "is an older copy" : "";
   if (state->books->assocs().size() == 0 || known.is_replacement) co_return "";
-  const wire::AssocCond all{.cluster_list = {context_.config->cluster_name}, .with_deleted = true};
-  FLURM_AWAIT(const rpc::Response response, link_.ask(wire::MsgType::DBD_GET_ASSOCS, all));
-  if (!response.is<wire::AssocList>())
-    co_return fail(Errc::db_connection, "cannot read the associations of the accounting database");
-  if (expects_changes_ && !response.as<wire::AssocList>().list.empty()) co_return "";
-  auto comparing = io::on_worker(context_.loop, [&state, &response] {
-    acct::Books offered;
-    for (const wire::AssocRec& each : response.as<wire::AssocList>().list) offered.set_assoc(acct::received(each));
-    return state::unexplained_losses(*state, offered);
-  });
+  FLURM_AWAIT(const acct::Books offered, read_associations());
+  if (expects_changes_ && offered.assocs().size() != 0) co_return "";
+  auto comparing = io::on_worker(context_.loop, [&] { return state::unexplained_losses(*state, offered); });
   const std::size_t lost = co_await comparing;
   co_return lost == 0 ? "" : fmt::format("lacks {} of {} associations", lost, state->books->assocs().size());
 }
@@ -107,6 +125,10 @@ io::Task<Result<void>> DatabaseGuard::check() {
   FLURM_AWAIT(const std::string mismatch, find_mismatch(found));
   expects_changes_ = false;
   const bool is_replacement = !mismatch.empty();
+  if (is_replacement && accepted_ == found.identity) {
+    FLURM_AWAIT(missing_name_, find_missing_name());
+    if (!missing_name_.empty()) accepted_.reset();
+  }
   if (is_replacement && accepted_ != found.identity) {
     const std::string text = fmt::format(
         "the accounting database {}, so records are queued: put the right one back, or run 'flurm cluster "
@@ -168,12 +190,17 @@ io::Task<Result<void>> DatabaseGuard::accept() {
   constexpr std::uint64_t kLookMs = 50, kTimeoutMs = 20'000;
   if (!refused_) co_return fail(Errc::already_done, "no accounting database is being refused");
   accepted_ = refused_;
-  for (std::uint64_t waited_ms = 0; refused_ && waited_ms < kTimeoutMs; waited_ms += kLookMs) {
+  missing_name_.clear();
+  for (std::uint64_t waited_ms = 0; refused_ && accepted_ && waited_ms < kTimeoutMs; waited_ms += kLookMs) {
     auto pause = io::sleep(context_.loop, kLookMs);
     co_await pause;
   }
   accepted_.reset();
   if (is_verified_) co_return Result<void>();
+  if (!missing_name_.empty())
+    co_return fail(Errc::invalid_account,
+                   "nothing was changed: the database lacks {}. Add the cluster and what jobs use with sacctmgr first",
+                   missing_name_);
   co_return fail(Errc::timed_out, "the refused database is no longer reachable; see 'flurm health', and try again");
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "acct/books.hpp"
 #include "base/health.hpp"
 #include "leader/accounting_link.hpp"
 #include "leader/controller_context.hpp"
@@ -24,7 +25,8 @@ class DatabaseGuard {
   void stop();
   /// The state has changed.
   void look();
-  /// Uses the refused database from now on. Errors: already_done (none is refused), timed_out.
+  /// Uses the refused database from now on. Errors: already_done (none is refused), invalid_account (it lacks what
+  /// jobs are charged to), timed_out.
   io::Task<Result<void>> accept();
   /// The connected daemon has lost the registration, as after `sacctmgr load … clean`. Its data may differ in any way
   /// at the next connection.
@@ -44,6 +46,10 @@ class DatabaseGuard {
   /// What shows that the database is not the one in the state; empty if nothing does. Errors: outdated, the database
   /// has contradicted the state.
   io::Task<Result<std::string>> find_mismatch(wire::DatabaseIdentity found);
+  /// Of the database, including the deleted ones.
+  io::Task<Result<acct::Books>> read_associations();
+  /// The first association or QOS that a job has and the database lacks; empty if there is none.
+  io::Task<Result<std::string>> find_missing_name();
   io::Task<Result<void>> remember(state::Database database);
   io::Task<> advance();
   /// Stamps the database after each batch, but at most every two seconds.
@@ -56,6 +62,7 @@ class DatabaseGuard {
   std::optional<std::uint64_t> noted_version_;       // of the association data when the position was last raised
   bool leads_ = false, is_verified_ = false, expects_changes_ = false, is_advancing_ = false;
   bool is_stamping_ = false, needs_stamp_ = false;
+  std::string missing_name_;  // why accepted_ was not used
   health::Condition refusal_;
 };
 

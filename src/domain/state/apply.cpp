@@ -82,6 +82,9 @@ void tidy(ClusterState& state, Session& session, const RequestId& id) {
 
 Reply apply(ClusterState& state, const Entry& entry) {
   ++state.sequence;
+  if (auto& terms = state.lineage.terms;
+      is_any_of<BeginTerm, ContradictState>(entry.command) && !terms.empty() && !terms.back().last_time)
+    terms.back().last_time = state.now;
   state.now = std::max(state.now, entry.now);
   if (state.format >= model::kJudgesNodes &&
       (state.goodput.is_due(state.now) || is_any_of<Configure, AddNodes, RemoveNode, UpdateNodes>(entry.command)))

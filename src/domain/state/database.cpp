@@ -74,6 +74,24 @@ std::size_t unexplained_losses(const ClusterState& state, const acct::Books& off
   return was_used || has_left_flurmdbd || lost > std::max(kFew, known.size() / 2) ? lost : 0;
 }
 
+std::string name_missing_for_jobs(const ClusterState& state, const acct::Books& offered) {
+  const acct::Books& known = *state.books;
+  std::string missing;
+  const auto has_names = [&](const model::Job* job) {
+    const acct::Assoc* assoc = job ? known.assocs().find(job->assoc) : nullptr;
+    const acct::Qos* qos = job ? known.qos.find(job->qos) : nullptr;
+    if (assoc && !assoc->deleted && current_assoc_id(known, offered, job->assoc) == 0)
+      missing = fmt::format("user {} in account {}{}{}, which job {} has", assoc->user, assoc->account,
+                            assoc->partition.empty() ? "" : " for partition ", assoc->partition, job->id.v);
+    else if (qos && !qos->deleted && current_qos_id(known, offered, job->qos) == 0)
+      missing = fmt::format("QOS {}, which job {} has", qos->name, job->id.v);
+    return missing.empty();
+  };
+  if (state.jobs.for_each([&](std::uint64_t, const auto& job) { return has_names(job.get()); }))
+    state.reports.for_each([&](std::uint64_t, const auto& report) { return has_names(report->job.get()); });
+  return missing;
+}
+
 void orphan_usage(ClusterState& state, const acct::Books& before) {
   const acct::Books& now = *state.books;
   const bool all = state.database.is_replacement;

@@ -39,6 +39,9 @@ void fields(codec::Archive& ar, OrphanedUsage& orphan);
 /// deleted them. `offered` includes deleted associations, which a database keeps if they have had jobs.
 std::size_t unexplained_losses(const ClusterState& state, const acct::Books& offered);
 
+/// The first association or QOS that a job or queued record has and `offered` lacks, as text; empty if there is none.
+std::string name_missing_for_jobs(const ClusterState& state, const acct::Books& offered);
+
 /// After all association data was replaced: sets aside the usage of what is missing. In a replacement database that is
 /// all of it, because its IDs have other meanings.
 void orphan_usage(ClusterState& state, const acct::Books& before);

@@ -66,6 +66,19 @@ bool is_unused(const ClusterState& state) {
          !state.lineage.accepted && !state.restored.backup_time && state.migration.revision == 0;
 }
 
+TimeS complete_until(const ClusterState& state) {
+  constexpr std::int64_t kLookBackS = 86'400;
+  const Lineage& lineage = state.lineage;
+  if (!lineage.is_contradicted()) return state.now;
+  // The terms that ended after the stamp was given began when the state was outdated already.
+  const TimeS stamped = lineage.contradicted_until ? lineage.contradicted_until : state.now;
+  TimeS until;
+  for (const Lineage::Term& term : lineage.terms)
+    if (term.last_time <= stamped) until = std::max(until, term.last_time);
+  // An empty state has no history. Accounting's last day shows which job IDs were issued.
+  return until && !is_unused(state) ? until : stamped - kLookBackS;
+}
+
 NodeVerdict judge_node(const ClusterState& state, const NodeEvidence& evidence) {
   if (state.lineage.id == 0) return NodeVerdict::agrees;
   std::optional<NodeStamp> stamp = parse_stamp(evidence.stamp);
@@ -85,6 +98,7 @@ std::string stamp_of(const ClusterState& state) {
 void fields(codec::Archive& ar, Lineage::Term& term) {
   ar("token", term.token);
   ar("first_sequence", term.first_sequence);
+  ar("last_time", term.last_time);
 }
 
 void fields(codec::Archive& ar, Lineage& lineage) {
@@ -120,13 +134,16 @@ Reply apply_to(ClusterState& state, const BeginTerm& command) {
   if (was_recovered) lineage.recoveries = command.recoveries;
   if (was_recovered || (is_first && (lineage.origin != 0 || command.was_cleared))) apply_to(state, AcceptState{});
   if (lineage.terms.size() == Lineage::kTermsMax) lineage.terms.erase(lineage.terms.begin());
-  lineage.terms.push_back({command.token, state.sequence});
+  lineage.terms.push_back({.token = command.token, .first_sequence = state.sequence, .last_time = {}});
   return {};
 }
 
 Reply apply_to(ClusterState& state, const ContradictState& command) {
-  if (judge_node(state, command.evidence) != NodeVerdict::state_outdated) return {.code = Errc::already_done};
   Lineage& lineage = state.lineage;
+  if (judge_node(state, command.evidence) != NodeVerdict::state_outdated) {
+    if (!lineage.is_contradicted() && !lineage.terms.empty()) lineage.terms.back().last_time = {};  // it goes on
+    return {.code = Errc::already_done};
+  }
   if (!lineage.is_contradicted()) lineage.contradicted_by = command.evidence.node;
   if (const auto stamp = parse_stamp(command.evidence.stamp))
     lineage.contradicted_until = std::max(lineage.contradicted_until, stamp->time);
@@ -135,6 +152,10 @@ Reply apply_to(ClusterState& state, const ContradictState& command) {
 
 Reply apply_to(ClusterState& state, const AcceptState& /*command*/) {
   Lineage& lineage = state.lineage;
+  if (lineage.is_contradicted()) {
+    go_on_from(state, complete_until(state));
+    lineage.terms.back().last_time = {};
+  }
   lineage.accepted = std::max(state.now, std::exchange(lineage.contradicted_until, {}));
   lineage.contradicted_by.clear();
   return {};

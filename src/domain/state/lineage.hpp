@@ -23,6 +23,7 @@ struct Lineage {
   struct Term {
     std::uint64_t token = 0;  ///< random
     std::uint64_t first_sequence = 0;
+    TimeS last_time;  ///< of its last entry before the next term or a contradiction; 0: there was neither
   };
   static constexpr std::size_t kTermsMax = 64;
 
@@ -68,7 +69,7 @@ struct ContradictState {
 };
 void fields(codec::Archive& ar, ContradictState& command);
 
-/// `flurm cluster accept-state`.
+/// `flurm cluster accept-state`. A contradicted state goes on as if it had been restored from a backup.
 struct AcceptState {};
 void fields(codec::Archive& ar, AcceptState& command);
 
@@ -82,6 +83,9 @@ NodeVerdict judge_node(const ClusterState& state, const NodeEvidence& evidence);
 
 /// The stamp for the state as it is. Empty before its first term.
 std::string stamp_of(const ClusterState& state);
+
+/// Until when the state has the cluster's history: its present time, unless it is contradicted.
+TimeS complete_until(const ClusterState& state);
 
 /// No job was ever submitted, and no administrator has asked for an empty state.
 bool is_unused(const ClusterState& state);

@@ -22,6 +22,7 @@ using Outcome = RecordedRun::Outcome;
 
 constexpr std::string_view kUnconfirmed = "restored from backup";
 constexpr std::uint32_t kSkippedIdsMax = 1'000'000, kSkippedStepIds = 1'000;
+constexpr std::uint64_t kSkippedRecordIds = 1'000'000;  // those of the lost audit records may have been exported
 
 std::uint32_t without_origin(JobId id) { return id.v & ((1U << model::kLocalJobIdBits) - 1); }
 
@@ -80,7 +81,8 @@ void drop_executed_effects(ClusterState& state) {
 
 void mark_running_jobs(ClusterState& state) {
   PersistentMap<Job>(state.active).for_each([&](std::uint64_t, const auto& job) {
-    if (job->state.completing()) return true;
+    const bool is_later = state.format >= model::kSafeDefaults && job->start_time > state.restored.backup_time;
+    if (job->state.completing() || is_later) return true;
     edit_job(state, job->id, [&](Job& changed) {
       if (!state.restored.reconciling) changed.next_step += kSkippedStepIds;  // nodes reject an ID that they have seen
       changed.state_desc = std::string(kUnconfirmed);
@@ -181,7 +183,6 @@ void drop_outdated_reports(ClusterState& state, const std::vector<RecordedRun>& 
 
 /// Each controller restores by itself and must get the same state, so the record has the backup's time and no user.
 void audit_restore(ClusterState& state) {
-  constexpr std::uint64_t kSkippedRecordIds = 1'000'000;  // those of the lost records may have been exported
   if (state.format < audit::kFirstFormat) return;
   state.audit_trail.next_id += kSkippedRecordIds;
   audit::append(state.audit_trail,
@@ -192,7 +193,28 @@ void audit_restore(ClusterState& state) {
                 state.now);
 }
 
+/// Returns the number of job records that it held.
+std::size_t keep_from_repeating(ClusterState& state) {
+  std::size_t held = 0;
+  quietly(state, [&] {
+    held = hold_pending_jobs(state);
+    if (state.format < kReconcilesRestores) return;
+    drop_executed_effects(state);
+    mark_running_jobs(state);
+  });
+  settle_federation(state);
+  return held;
+}
+
 }  // namespace
+
+void go_on_from(ClusterState& state, TimeS time) {
+  if (!state.migration.beside_slurm() || state.migration.first_job_id != 0) skip_job_ids(state, 0);
+  state.sign_ins = {};
+  state.audit_trail.next_id += kSkippedRecordIds;
+  state.restored = {.backup_time = time, .reconciling = state.settings.accounting};
+  keep_from_repeating(state);
+}
 
 Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& options) {
   const std::uint32_t first = state.settings.first_job_id, last = state.settings.max_job_id;
@@ -201,6 +223,7 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
   if (options.next_job_id != 0 && options.next_job_id < state.next_job_id &&
       state.next_job_id - options.next_job_id < id_range(state) / 2)  // much lower: IDs have wrapped around
     return fail(Errc::einval, "--next-job-id would reuse job IDs: the backup continues at {}", state.next_job_id);
+  const TimeS backup_time = complete_until(state);
   if (options.next_job_id != 0)
     state.next_job_id = options.next_job_id;
   else if (!state.migration.beside_slurm() || state.migration.first_job_id != 0)
@@ -210,18 +233,9 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
     state.lineage = {.origin = (state_hash(state) + (options.holds ? 2 : 0)) | 1};
   state.sign_ins = {};  // some may have ended since the backup
   audit_restore(state);
-  const bool reconciles = state.format >= kReconcilesRestores;
-  if (reconciles) state.restored = {.backup_time = state.now, .reconciling = state.settings.accounting};
-  if (!options.holds) return 0;
-  std::size_t held = 0;
-  quietly(state, [&] {
-    held = hold_pending_jobs(state);
-    if (!reconciles) return;
-    drop_executed_effects(state);
-    mark_running_jobs(state);
-  });
-  settle_federation(state);
-  return held;
+  if (state.format >= kReconcilesRestores)
+    state.restored = {.backup_time = backup_time, .reconciling = state.settings.accounting};
+  return options.holds ? keep_from_repeating(state) : 0;
 }
 
 bool is_unconfirmed(const ClusterState& state, const Job& job) {

@@ -17,6 +17,9 @@ struct RestoreOptions {
 /// does it separately. Returns the number of job records that it held. Errors: einval, `next_job_id` is out of range.
 Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& options);
 
+/// The same for a running state that lacks what has happened since `time`.
+void go_on_from(ClusterState& state, TimeS time);
+
 /// The job was running in the backup, and no node has listed it since.
 bool is_unconfirmed(const ClusterState& state, const model::Job& job);
 /// It is unconfirmed, and accounting may still tell how it ended.

@@ -91,6 +91,7 @@ class WrongDatabase(unittest.TestCase):
         c.wait_health("accept-database")
         job = c.run_job()
         used = c.usage()
+        self.assertIn(f"lacks user {USER} in account root", c.flurm_refused("cluster", "accept-database"))
         c.sacctmgr("add", "cluster", re.search(r"ClusterName=(\S+)", pathlib.Path(c.conf).read_text())[1])
         for user in "bin", USER:  # so that the IDs differ
             c.sacctmgr("add", "user", user, "account=root")

@@ -146,12 +146,16 @@ class Restore(unittest.TestCase):
         pathlib.Path(c.dir, "state/local_job_table_archive_1_2").touch()
         with open(c.dir + "/etc/slurmdbd.conf", "a") as file:
             file.write(f"AuthAltParameters=jwt_key={key}\n")
+        for name, text in ("plugstack.conf", "optional none.so"), ("mpi.conf", "PMIxDebug=0"):
+            pathlib.Path(c.work, name + ".part").write_text(text + "\n")
+            pathlib.Path(c.dir, "etc", name).write_text(f"include {c.work}/{name}.part\n")
         c.flurm("backup", "rotate", "backups")
         self.assertTrue(all(path.exists() for path in kept))
         database, archives, configuration, state = made = sorted(set(directory.iterdir()) - kept)
         self.assertEqual({path.stat().st_mode & 0o777 for path in made}, {0o600})
         for path, names in ((archives, {"local_job_table_archive_1_2"}),
-                            (configuration, {"slurm.conf", "slurmdbd.conf", "flurm.conf", "jwt.key"})):
+                            (configuration, {"slurm.conf", "slurmdbd.conf", "flurm.conf", "jwt.key",
+                                             "plugstack.conf.part", "mpi.conf.part"})):
             with tarfile.open(path) as tar:
                 self.assertLessEqual(names, {name.rpartition("/")[2] for name in tar.getnames()})
         self.assertIn("intact", c.run(c.bin + "/flurm", "backup", "verify", str(state)))

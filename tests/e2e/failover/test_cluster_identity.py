@@ -64,6 +64,8 @@ class SingleController:
         site.start("slurmctld")
         wait_for(lambda: "node n1 has worked for another" in site.try_run("flurm", "health").stdout, 30, "health")
         self.assertIn("flurm cluster accept-state", site.refused("sbatch", "--wrap=true"))
+        for command in ["squeue"], ["scontrol", "show", "job", "1"], ["scontrol", "release", "1"]:
+            site.refused(*command)
 
     def test_nodes_contradict_an_empty_state(self):
         self.start_jobs()
@@ -81,6 +83,15 @@ class FlurmsNodes(SingleController, unittest.TestCase):
         self.start_jobs()
         self.crash()
         shutil.rmtree(self.data)
+        self.check_nothing_is_lost()
+
+    def test_a_deleted_copy_is_written_again(self):
+        self.start_jobs()
+        self.empty(self.shared)
+        wait_for(lambda: "replog.copy_failed" in self.site.log("slurmctld"), 30, "the error")
+        wait_for(lambda: self.site.try_run("flurm", "health").stdout.startswith("healthy"), 60, "a new copy")
+        self.crash()
+        self.empty(self.data)
         self.check_nothing_is_lost()
 
     def test_an_older_data_directory_continues_from_the_copy(self):
@@ -127,13 +138,14 @@ class FlurmsNodes(SingleController, unittest.TestCase):
         self.crash()
         age()
         self.wait_for_contradiction()
-        site.run("scontrol", "release", job)
         self.crash()
         self.wait_for_contradiction()
-        self.assertEqual((site.state(job), site.read("runs")), ("PENDING", "ran\n"))
-        site.run("scancel", job)
+        self.assertIn("accept-state", site.refused("flurm", "backup", "rotate", site.work + "/backups"))
         site.run("flurm", "cluster", "accept-state")
-        self.assertEqual(site.wait_end(site.submit("-wn1"))["JobState"], "COMPLETED")
+        later = site.submit("-wn1")
+        self.assertGreater(int(later), int(job) + 1000)
+        self.assertEqual(site.wait_end(later)["JobState"], "COMPLETED")
+        self.assertEqual((site.state(job), site.read("runs")), ("PENDING", "ran\n"))
 
     def test_another_clusters_jobs_drain_only_their_node(self):
         site = self.site
@@ -230,6 +242,51 @@ class WithoutNodes(unittest.TestCase):
         self.assertEqual(site.run("sacct", "-nXDP", "-ojobname").split(), ["wrap"])
         site.run("flurm", "cluster", "accept-database")
         wait_for(lambda: "second" in site.run("sacct", "-nXDP", "-ojobname"), 30, "the record")
+
+
+class GoingOnWithAnOlderState(unittest.TestCase):
+    """Accounting tells what the state lacks, whether it is accepted or restored."""
+
+    image, empty, crash = SingleController.image, SingleController.empty, SingleController.crash
+
+    def check(self, go_on):
+        self.site = site = self.enterContext(WithAccounting())
+        self.directories = site.dir + "/flurm/ra", site.state_dir
+        first = site.running()["JobId"]
+        waiting = site.submit("--begin=now+1hour")
+        self.crash()
+        age = self.image("old", *self.directories)
+        time.sleep(1)  # records have whole seconds
+        site.start("slurmctld")
+        site.open_gate("end")
+        site.wait_end(first)
+        lost = site.submit("--wrap=sleep 600")
+        wait_for(lambda: self.recorded() == {first: "COMPLETED", waiting: "PENDING", lost: "RUNNING"}, 30, "records")
+        self.crash()
+        age()
+        site.start("slurmctld")
+        wait_for(lambda: "out of date" in site.try_run("flurm", "health").stdout, 30, "the contradiction")
+        go_on(site)
+        site.wait_log("slurmctld", "restore.reconciled")
+        self.assertEqual(self.recorded(), {first: "COMPLETED", waiting: "PENDING", lost: "CANCELLED"})
+        self.assertEqual((site.state(first), site.job(waiting)["Priority"]), ("COMPLETED", "0"))
+        self.assertGreater(int(site.submit()), int(lost))
+
+    def recorded(self):
+        return dict(line.split("|") for line in self.site.run("sacct", "-nXDP", "-j1,2,3", "-ojobid,state").split())
+
+    def test_accepted(self):
+        self.check(lambda site: site.run("flurm", "cluster", "accept-state"))
+
+    def test_restored(self):
+        def restore(site):
+            site.run("flurm", "backup", "create", "backup")
+            self.crash()
+            self.empty(self.directories[0])
+            site.run("flurm", "backup", "restore", "backup")
+            site.start("slurmctld")
+
+        self.check(restore)
 
 
 class ThreeControllers(unittest.TestCase):

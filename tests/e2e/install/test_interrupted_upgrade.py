@@ -37,7 +37,10 @@ class InterruptedUpgrade(unittest.TestCase):
                     kill(c.pid("flurmdbd"))
                     done = c.database.sql("use acct; " + sql)
                     self.assertEqual(done.stderr, "")
-                    c.local_up()
+                    if keeps:
+                        c.local_up()
+                    else:  # the controller refuses an empty database, and does not register
+                        self.assertEqual(c.local("up").returncode, 0)
                     self.assertEqual(c.database.sql("select value from acct.meta where name = 'schema'").stdout, newest)
                     accounts = [row["Account"] for row in c.table("account")]
                     self.assertEqual("science" in accounts, keeps)

@@ -212,7 +212,7 @@ class Staged(MigrationCase):
         site.sacctmgr("add", "user", "games", "account=root")
         wait_for(lambda: "games" in site.run("sshare", "-a"), 30, "the user in slurmctld")
         slurms = self.running(user="games")
-        site.migrate("active", "--partitions", "debug")
+        site.migrate("active", "--partitions", "debug", "--separate-limits")
         self.lead_traffic(site.port, site.shadow_port)
         self.wait(site.submit("-pdebug", "-n4", "--wrap", "sleep 2", user="games"), "CD")
         site.migrate("primary")
