@@ -18,7 +18,7 @@ BEGIN = int(time.mktime(time.strptime("2025-03-03", "%Y-%m-%d")))
 ROUNDS = int(os.environ.get("FLURM_ROUNDS") or 12)
 USERS = {"daemon": ("physics", "chemistry"), "games": ("chemistry",), "mail": ("physics", "history")}
 # What a job's run leaves by chance; and times on the processor, which nobody can tell the databases.
-CHANCE = {"AssocID", "DBIndex", "Flags", "Priority", "Reason", "SubmitLine", "WCKeyID", "WorkDir"} | OWN
+CHANCE = {"AssocID", "DBIndex", "Flags", "Priority", "Reason", "SLUID", "SubmitLine", "WCKeyID", "WorkDir"} | OWN
 MEASURED = re.compile(r"(Ave|Max|Min|TRESUsage|TotalCPU|UserCPU|SystemCPU|ConsumedEnergy|ReqCPUFreq)")
 REPORTS = """
 cluster utilization
