@@ -90,9 +90,10 @@ class Import(unittest.TestCase):
                 c.sacctmgr(*line.split())
             job = c.submit("-n2", "--comment=a comment", "--wckey=blue", "--wrap", "srun -n2 true; exit 3")
             c.wait_end(job)
-            array = c.submit("--array=1-3", "-A", "lab", "--wrap", "exit 0", user="daemon")
+            c.submit("--array=1-3", "-A", "lab", "--wrap", "exit 0", user="daemon")
             wait_for(lambda: not c.squeue("%i"), 30, "the end of the array")
-            wait_for(lambda: len(c.sacct("-j", f"{job},{array}")) == 9, 30, "all records")
+            # Not by job ID: Slurm 24.11 can leave a second record of the array's last task, which never was eligible.
+            wait_for(lambda: len(c.sacct("-a", "-S", "now-1hour")) == 9, 30, "all records")
             feed(c, story(accounts(c)))
             c.sacctmgr("roll", "2025-01-30", "2025-02-04", "0")
             script = c.run("sacct", "-B", "-j", job)

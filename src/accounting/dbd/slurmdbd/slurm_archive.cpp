@@ -251,7 +251,9 @@ Result<void> read_slurm_archive(std::string_view bytes, const std::function<Resu
   std::vector<bool> kept;
   for (const Column& column : kind->columns) {
     if (header.version < column.span.from || header.version >= column.span.until) continue;
-    kept.push_back(*column.name != '\0');
+    // Since 24.11, slurmdbd marks every row as deleted before it archives it.
+    const std::string_view name = column.name;
+    kept.push_back(!name.empty() && (name != "deleted" || header.version < v24_11));
     if (kept.back()) insert.columns.emplace_back(column.name);
   }
   insert.updated = insert.columns;

@@ -9,6 +9,7 @@
 #include "dbd/slurmdbd/slurm_archive.hpp"
 #include "dbd/slurmdbd/slurm_tables.hpp"
 #include "dbd/slurmdbd/sql_text.hpp"
+#include "store/numbers.hpp"
 
 namespace flurm::dbd {
 
@@ -281,7 +282,7 @@ class Loading {
     job.cluster = cluster;
     read_job(cluster, row, job);
     const std::uint64_t number = job.db_index;
-    if (job.job_id == 0 || number > kNumberMax)
+    if (job.job_id == 0 || !fits(number))
       return fail(Errc::einval, "a job row has a missing id_job or an invalid job_db_inx");
     const bool deleted = row.flag("deleted");
     if (std::optional<acct::Job> known = find(job)) {
@@ -295,7 +296,7 @@ class Loading {
     } else if (deleted) {
       return {};
     } else if (number != 0 && !writer_.job(number)) {
-      writer_.keep_number(number);
+      keep_number(number);
       placed_[{cluster, job.job_id, job.submit}] = number;
     } else {
       writer_.add(job);
@@ -354,14 +355,21 @@ class Loading {
   Result<std::uint64_t> job_of_part(const std::string& cluster, const SlurmRow& row) {
     std::uint64_t number = row.number("job_db_inx");
     if (number) number += ours(cluster).jobs;
-    if (number == 0 || number > kNumberMax)
+    if (number == 0 || !fits(number))
       return fail(Errc::einval, "a step or suspension row has a missing or invalid job_db_inx");
     if (const auto at = numbers_.find({cluster, number}); at != numbers_.end()) return at->second;
     if (const std::optional<acct::Job> job = writer_.job(number); job && job->cluster != cluster)
       return fail(Errc::einval, "database index {} belongs to a job of cluster {}, not {}", number, job->cluster,
                   cluster);
-    writer_.keep_number(number);
+    keep_number(number);
     return number;
+  }
+
+  /// Since 24.11, slurmdbd numbers jobs by their SLUIDs, which use all 64 bits. They must not advance our counter.
+  bool is_sluid(std::uint64_t number) const { return theirs_ && number >> store::kTurnBits != 0; }
+  bool fits(std::uint64_t number) const { return is_sluid(number) || number <= kNumberMax; }
+  void keep_number(std::uint64_t number) {
+    if (!is_sluid(number)) writer_.keep_number(number);
   }
 
   static store::UsageOf usage_of(const Table& table) {
