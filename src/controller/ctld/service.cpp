@@ -315,8 +315,8 @@ class Service {
   /// Scripts that watch a migration ask ShadowPort. Only on this machine: a site may have closed HttpPort to others.
   io::Task<rpc::WebPage> answer_on_slurms_port(http::Request request, std::string peer) {
     http::Response response = control_failed(403, "this port serves the API only to local clients; use HttpPort");
-    if (peer.starts_with("127.")) {
-      request.peer = peer.substr(0, peer.find(':'));
+    if (const bool is_ipv6 = peer.starts_with("[::1]:"); is_ipv6 || peer.starts_with("127.")) {
+      request.peer = is_ipv6 ? "::1" : peer.substr(0, peer.find(':'));
       request.is_local = true;
       auto answering = answer_http(std::move(request));
       response = co_await answering;
