@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 
@@ -65,8 +66,15 @@ class Guide(MigrationCase):
         script.chmod(0o700)
         site.migrate("take-over")
         site.stop("flurmctld")
+        # The copy would fill the empty data directory, and the cluster's identity would be checked first.
+        hidden = {f"{site.state_dir}/{name}": f"{site.dir}/flurm/{name}" for name in ("flurm-copy", "flurm-cluster")}
+        for path, aside in hidden.items():
+            os.rename(path, aside)
         elsewhere = site.try_run(f"FLURM_RA_DATA_DIR={site.dir}/flurm/other", *site.migrate_command("roll-back"))
         self.assertIn("Slurm's files are out of date", elsewhere.stderr)
+        for path, aside in hidden.items():
+            shutil.rmtree(path, ignore_errors=True)
+            os.replace(aside, path)
         os.chmod(site.state_dir, 0o555)
         self.refused("FLURM keeps the cluster", "roll-back")
         os.chmod(site.state_dir, 0o755)
@@ -166,6 +174,8 @@ class ThreeControllers(SlurmSite):
     def machines(self):
         lines = super().machines().replace("\n", "\nSlurmctldHost=b(127.0.0.2)\nSlurmctldHost=c(127.0.0.3)\n", 1)
         self.controller_names = re.findall(r"SlurmctldHost=(.*)\(", lines)
+        # Otherwise slurmctld 24.11 receives the requests to give up control that it sends to its backups.
+        lines += "CommunicationParameters=NoCtldInAddrAny\n"
         return lines
 
 
