@@ -46,7 +46,7 @@ class Cloud(Cluster):
     def boot(self, name, emulated=False):
         if name not in self.machines:
             how = ["--emulate", name] if emulated else ["-b", "-N", name]
-            self.machines[name] = subprocess.Popen([self.bin + "/flurmnd", "-D", "-f", self.conf, *how],
+            self.machines[name] = subprocess.Popen([self.node_program(), "-D", "-f", self.conf, *how],
                                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def halt(self, name):

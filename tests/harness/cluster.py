@@ -105,6 +105,10 @@ class Cluster:
         os.symlink("/usr/sbin/slurmd" if slurms_nodes else built + "/flurmnd", folder + "/flurmnd")
         return folder
 
+    def node_program(self):
+        """slurmd does not start under another name."""
+        return "/usr/sbin/slurmd" if self.real or REAL_NODES else self.bin + "/flurmnd"
+
     def local(self, *words, prefix=(), env=None):
         """Runs a `flurm local` command for this cluster."""
         done = subprocess.run([*prefix, self.bin + "/flurm", "local", *words, "--dir", self.dir], capture_output=True,

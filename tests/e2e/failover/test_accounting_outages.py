@@ -106,7 +106,8 @@ class LostUpdates(unittest.TestCase):
         wait_health(c, "^healthy")
 
     def test_the_leader_compares_with_slurmdbd(self):
-        c = self.site(**WITH_SLURMDBD)
+        # slurmdbd 24.11 does not give up on the update, and sacctmgr waits for it.
+        c = self.site(release="22.05", **WITH_SLURMDBD)
         with c.updates_dropped():
             self.replace_user(c)
             c.wait_users(["daemon"], ["bin"])

@@ -61,6 +61,12 @@ function slurm_bb_test_data_in(job)
 end
 function slurm_bb_get_status(uid, gid, ...) return slurm.SUCCESS, uid .. " asks " .. table.concat({...}) .. "\n" end
 """
+# What Slurm 24.11 requires, and the arguments that it passes.
+CURRENT = SCRIPT + r"""
+function slurm_bb_test_data_in(job, script, uid, gid) return called("test_data_in", job, uid, gid) end
+function slurm_bb_test_data_out(job, script, uid, gid) return called("test_data_out", job, uid, gid) end
+function slurm_bb_get_status(uid, gid, ...) return slurm.SUCCESS, table.concat({uid, gid, ...}, "+") .. "\n" end
+"""
 SOME = "#BB_LUA capacity=3000 pool=fast"
 
 
@@ -120,7 +126,7 @@ class Counted(Buffered, Accounted):
 def life_of_a_buffer(real):
     """What is to be seen, step by step."""
     quick = "SchedulerParameters=batch_sched_delay=0,sched_interval=1,bf_interval=1\n"
-    with Buffered("DenyUsers=daemon\n", extra=quick, real=real) as c:
+    with Buffered("DenyUsers=daemon\n", CURRENT, extra=quick, real=real) as c:
         seen = {"at first": c.burst(), "status": c.run("scontrol", "show", "bbstat", "a", "b")}
         c.touch("hold.data_in", "hold.pre_run", "hold.data_out")
         job = c.ask("#BB_LUA capacity=3000 \\\n#BB_LUA   pool=fast\n# other\n#BB_LUA to=%u.%j", "-o", "out",

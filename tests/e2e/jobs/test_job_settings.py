@@ -15,6 +15,7 @@ class Limits(unittest.TestCase):
         cls.c = cls.enterClassContext(Configured(
             "MaxStepCount=2", "MaxTasksPerNode=3", "JobRequeue=0", "DisableRootJobs=yes", "FirstJobId=500",
             "DefMemPerNode=70", "MaxMemPerNode=900", "MaxArraySize=5", "EnforcePartLimits=ALL", "MCSPlugin=mcs/label",
+            "PriorityType=priority/basic",  # with multifactor and no weights, every job has the lowest priority
             "SchedulerParameters=enable_user_top,max_switch_wait=60", "SlurmctldParameters=user_resv_delete",
             "NodeName=x[1-2] NodeAddr=127.0.0.1 Port=[1-2] Feature=red Boards=2 SocketsPerBoard=2 CPUs=8 TmpDisk=50",
             "NodeName=y NodeAddr=127.0.0.1 Port=3 Procs=6 CoresPerSocket=3 Features=blue State=DRAIN Reason=new",
@@ -31,7 +32,7 @@ class Limits(unittest.TestCase):
     def test_defaults(self):
         record = self.c.wait_end(self.c.submit("--switches=1@60", "--mcs-label=any", user=USER), 60)
         self.assertGreaterEqual(int(record["JobId"]), 500)
-        self.assertIn("mem=70M", record["TRES"])
+        self.assertIn("mem=70M", record["AllocTRES"])
         self.assertEqual((record["Switches"], record["MCS_label"]), ("1@00:01:00", "any"))
         self.assertIn("disabled", self.c.refused("scontrol", "requeue", record["JobId"]))
 
@@ -42,11 +43,11 @@ class Limits(unittest.TestCase):
 
     def test_partitions(self):
         record = self.c.wait_end(self.c.submit("-pown", "-n2"), 60)
-        self.assertIn("mem=40M", record["TRES"])
+        self.assertIn("mem=40M", record["AllocTRES"])
         self.assertEqual(record["TimeLimit"], "00:09:00")
         self.assertIn("Memory", self.c.refused("sbatch", "-pown", "--mem=51", "--wrap=true"))
         self.assertNotIn("own", self.c.run("sinfo", "-ho%R", user=USER))
-        self.assertIn("cpu=4,mem=30M", self.c.wait_end(self.c.submit("-pwhole", user=USER), 60)["TRES"])
+        self.assertIn("cpu=4,mem=30M", self.c.wait_end(self.c.submit("-pwhole", user=USER), 60)["AllocTRES"])
 
     def test_nodes(self):
         self.assertEqual(self.c.partition("sets")["Nodes"], "n1,x[1-2]")
@@ -67,8 +68,8 @@ class Limits(unittest.TestCase):
 class Submission(unittest.TestCase):
     def test_defaults_for_gpus(self):
         with Configured("DefCpuPerGPU=3", "DefMemPerGPU=70", "DefMemPerCPU=11", gpus=1) as c:
-            self.assertIn("cpu=3,mem=70M", c.wait_end(c.submit("--gres=gpu:1"), 60)["TRES"])
-            self.assertIn("cpu=2,mem=22M", c.wait_end(c.submit("-n2"), 60)["TRES"])
+            self.assertIn("cpu=3,mem=70M", c.wait_end(c.submit("--gres=gpu:1"), 60)["AllocTRES"])
+            self.assertIn("cpu=2,mem=22M", c.wait_end(c.submit("-n2"), 60)["AllocTRES"])
 
     def test_expedited_requeue(self):
         with Configured("SlurmctldParameters=enable_expedited_requeue", nodes=2, release="26.05") as c:

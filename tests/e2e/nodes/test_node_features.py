@@ -32,6 +32,7 @@ def add_helpers(c, conf, extra="RebootProgram=HERE/record\n"):
     write(c.folder + "/record", RECORDER)
     write(c.work + "/calls", "")
     write(c.dir + "/etc/helpers.conf", conf.replace("HERE", c.folder))
+    os.chmod(c.dir + "/etc/helpers.conf", 0o644)
     with open(c.extra, "a") as file:
         file.write("NodeFeaturesPlugins=node_features/helpers\n" + extra.replace("HERE", c.folder))
 
@@ -60,7 +61,7 @@ class Helped(Cluster):
         if not self.daemon:
             kill(self.pid("n1"))
         self.halt()
-        self.daemon = subprocess.Popen([self.bin + "/flurmnd", "-D", "-b", "-f", self.conf, "-N", "n1"],
+        self.daemon = subprocess.Popen([self.node_program(), "-D", "-b", "-f", self.conf, "-N", "n1"],
                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 

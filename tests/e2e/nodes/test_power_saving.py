@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness.cloud import Cloud
 from harness.cluster import is_root, kill, main, wait_for
+from harness.slurm_site import RELEASE
 
 # Nothing happens by time, except where a partition says so.
 PATIENT = "SuspendTime=3000\nSuspendTimeout=3000\nResumeTimeout=3000\nSlurmctldParameters=power_save_interval=1"
@@ -19,10 +20,12 @@ def life_of_nodes(real):
              "PartitionName=hasty Nodes=c3 ResumeTimeout=10\n")
     with Cloud(3, extra, real=real) as c:
         seen = {"at first": c.wait_node("c1", "IDLE")["State"]}
-        job = c.submit("-w", "c1", "--exclusive", "-o", "out", script="echo $SLURM_NODE_ALIASES; sleep 1000")
+        # Current Slurm leaves the variable unset. FLURM sets it to (null) for older scripts.
+        script = 'echo "${SLURM_NODE_ALIASES-(null)}"; sleep 1000'
+        job = c.submit("-w", "c1", "--exclusive", "-o", "out", script=script)
         c.wait_call("Resume", "c1")
         told = json.loads(c.read("resume.json"))
-        seen["file"] = told["all_nodes"], [(each["job_id"], each["nodes"]) for each in told["jobs"]]
+        seen["file"] = told["all_nodes_resume"], [(each["job_id"], each["nodes_resume"]) for each in told["jobs"]]
         seen["booting"] = c.node("c1")["State"], c.state(job)
         c.set_node("c1", "nodeaddr=127.0.0.1")
         c.boot("c1")
@@ -83,11 +86,12 @@ class PowerSaving(unittest.TestCase):
         with ThreadPoolExecutor() as pool, c:
             script = "echo $CUDA_VISIBLE_DEVICES; sleep 1000"
             jobs = [c.submit("-w", "c2", "--gpus=1", "-o", "%j", script=script) for _ in range(2)]
-            srun = pool.submit(c.run, "srun", "-w", "c2", "printenv", "SLURM_NODE_ALIASES")
+            srun = pool.submit(c.run, "srun", "-w", "c2", "sh", "-c", "echo $SLURMD_NODENAME $SLURM_NODE_ALIASES")
             wait_for(lambda: c.squeue("%T") == [["CONFIGURING"]] * 3, 60, "three jobs on c2")
             c.wait_call("Resume", "c2")
             c.boot("c2")
-            self.assertIn("c2:[127.0.0.1]:", srun.result())
+            # Since 23.11, srun asks the controller for the address.
+            self.assertRegex(srun.result(), r"^c2 c2:\[127\.0\.0\.1\]:" if RELEASE == "22.05" else "^c2\n$")
             for job in jobs:
                 c.wait_text(job, "\n")
             self.assertEqual(["0\n", "1\n"], [c.read(job) for job in jobs])
