@@ -77,6 +77,8 @@ class Choice(GresTest):
 
     def test_a_waiting_jobs_devices_may_be_changed(self):
         job = self.c.submit("--hold", "-w", "n1", "--gres=gpu:1", "--wrap", "sleep 1000")
+        self.c.run("scontrol", "update", f"jobid={job}", "gres=")
+        self.assertNotIn("gpu", self.c.job(job).get("TresPerNode", ""))
         self.c.run("scontrol", "update", f"jobid={job}", "gres=gpu:3")
         self.assertEqual(self.c.squeue("%b", "-j", job), [["gres/gpu:3"]])
         self.c.refused("scontrol", "update", f"jobid={job}", "gres=nothing:1")

@@ -43,7 +43,7 @@ Errc refuses_waiting(const Controller& c, const Call& call, const state::Cluster
                      const wire::JobDesc& desc) {
   for (const auto* text : {&desc.cpus_per_tres, &desc.mem_per_tres, &desc.tres_per_job, &desc.tres_per_node,
                            &desc.tres_per_socket, &desc.tres_per_task})
-    if (!names_tres(*text)) return Errc::invalid_tres;
+    if (!names_tres(*text) && !(text == &desc.tres_per_node && *text == "gres:")) return Errc::invalid_tres;
   if (desc.partition && desc.partition->empty()) return Errc::invalid_partition_name;
   if (desc.exc_nodes && !knows_hosts(state, *desc.exc_nodes)) return Errc::invalid_node_name;
   if (desc.num_tasks == 0) return Errc::bad_task_count;
