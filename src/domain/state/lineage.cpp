@@ -16,6 +16,7 @@ namespace {
 struct NodeStamp {
   std::uint64_t id = 0, token = 0, sequence = 0;
   TimeS time;
+  std::uint32_t next_job_id = 0;
 };
 
 constexpr std::string_view kStampPrefix = "flurm-cluster";
@@ -25,7 +26,9 @@ std::optional<NodeStamp> parse_stamp(const std::string& text) {
   std::string prefix;
   NodeStamp stamp;
   words >> prefix >> std::hex >> stamp.id >> stamp.token >> std::dec >> stamp.sequence >> stamp.time.v;
-  return words && prefix == kStampPrefix ? std::optional(stamp) : std::nullopt;
+  if (!words || prefix != kStampPrefix) return std::nullopt;
+  words >> stamp.next_job_id;
+  return stamp;
 }
 
 bool is_in_history(const ClusterState& state, const NodeStamp& stamp) {
@@ -40,6 +43,12 @@ TimeS overruled_until(const ClusterState& state) {
   const Migration& migration = state.migration;
   if (migration.revision == 0) return state.lineage.accepted;
   return std::max(state.lineage.accepted, migration.beside_slurm() ? state.now : migration.since);
+}
+
+/// Slurm's sites start a new cluster on an old database by raising FirstJobId, so that no record is mistaken.
+bool succeeds_in_database(const ClusterState& state, const NodeEvidence& evidence, const NodeStamp& stamp) {
+  return evidence.node == kAccountingWitness && stamp.id != state.lineage.id && stamp.next_job_id != 0 &&
+         state.settings.first_job_id >= stamp.next_job_id;
 }
 
 /// This also protects nodes that have no stamp.
@@ -82,7 +91,7 @@ TimeS complete_until(const ClusterState& state) {
 NodeVerdict judge_node(const ClusterState& state, const NodeEvidence& evidence) {
   if (state.lineage.id == 0) return NodeVerdict::agrees;
   std::optional<NodeStamp> stamp = parse_stamp(evidence.stamp);
-  if (stamp && stamp->time <= overruled_until(state)) stamp.reset();
+  if (stamp && (stamp->time <= overruled_until(state) || succeeds_in_database(state, evidence, *stamp))) stamp.reset();
   if (stamp && stamp->id == state.lineage.id && !is_in_history(state, *stamp)) return NodeVerdict::state_outdated;
   const bool is_foreign = stamp && stamp->id != state.lineage.id && evidence.has_jobs;
   if (!is_foreign && !lists_foreign_job(state, evidence)) return NodeVerdict::agrees;
@@ -91,8 +100,8 @@ NodeVerdict judge_node(const ClusterState& state, const NodeEvidence& evidence) 
 
 std::string stamp_of(const ClusterState& state) {
   if (state.lineage.id == 0) return {};
-  return fmt::format("{} {:x} {:x} {} {}", kStampPrefix, state.lineage.id, state.lineage.terms.back().token,
-                     state.sequence, state.now.v);
+  return fmt::format("{} {:x} {:x} {} {} {}", kStampPrefix, state.lineage.id, state.lineage.terms.back().token,
+                     state.sequence, state.now.v, state.next_job_id);
 }
 
 void fields(codec::Archive& ar, Lineage::Term& term) {

@@ -230,6 +230,13 @@ class WithoutNodes(unittest.TestCase):
         site.start("slurmctld")
         self.assertEqual(int(self.submit_recorded()), int(second) + 1)
 
+    def test_a_new_cluster_with_later_job_ids_uses_the_database(self):
+        self.crash()
+        self.empty(*self.directories)
+        self.site.write("slurm.conf", pathlib.Path(self.site.conf).read_text() + "FirstJobId=100\n")
+        self.site.start("slurmctld")
+        self.assertEqual(self.submit_recorded(), "100")
+
     def test_another_cluster_of_that_name_does_not_use_the_database(self):
         site = self.site
         self.crash()
