@@ -196,8 +196,8 @@ class Running(unittest.TestCase):
     def test_companions_include_files(self):
         cluster = Cluster(2, "TopologyPlugin=topology/tree\n")
         etc = cluster.dir + "/etc/"
-        write(etc + "cgroup.conf", "include more.conf\nConstrainCores=yes\n")
-        write(etc + "more.conf", "ConstrainRAMSpace=yes")
+        write(etc + "cgroup.conf", "include more.conf\nIgnoreSystemd=yes\n")
+        write(etc + "more.conf", "AllowedRAMSpace=90")
         write(etc + "topology.conf", f"Include {etc}racks/all\n")
         write(etc + "racks/all", "SwitchName=rack Nodes=n[1-2]\n")
         with cluster as c:
@@ -206,7 +206,7 @@ class Running(unittest.TestCase):
             write(c.conf, Path(c.conf).read_text() + "JobAcctGatherType=jobacct_gather/cgroup\n")
             c.run("scontrol", "reconfigure")
             shown = shown_config(c)
-            self.assertEqual((shown["ConstrainCores"], shown["ConstrainRAMSpace"]), ("yes", "yes"))
+            self.assertEqual((shown["IgnoreSystemd"], shown["AllowedRAMSpace"]), ("yes", "90.0%"))
 
     def order_of(self, lines):
         cluster = Cluster(1)

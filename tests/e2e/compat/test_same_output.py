@@ -74,6 +74,7 @@ class SameOutput(unittest.TestCase):
         for field in SINFO_FIELDS:
             if field in SINFO_DIFFERENT:
                 continue
+            field = field.replace("%h", "%P %h")  # sinfo 24.11 merges partitions that differ only in %h, in any order
             for options in ((), ("-N",), ("-a",)):
                 with self.subTest(field=field, options=options):
                     ours, theirs = (sorted(cluster.run("sinfo", "-o", field, *options).splitlines()) for cluster in self.both)

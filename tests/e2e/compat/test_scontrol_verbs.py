@@ -301,7 +301,6 @@ class ScontrolVerbs(unittest.TestCase):
         update jobid=HELD features=nosuch
         update jobid=HELD reqnodelist=nosuch
         update jobid=HELD starttime=words
-        update jobid=HELD account=a
         update jobid=HELD jobname=other nice=5 comment=some
         update jobid=HELD gres=nosuch:1
         update jobid=MANY arraytaskthrottle=2

@@ -155,6 +155,8 @@ class Silent(LostTest):
 
     # Only the backfill scheduler of slurmctld starts heterogeneous jobs.
     extra = LostTest.extra + "SchedulerParameters=batch_sched_delay=0,bf_interval=1\n"
+    if REAL or REAL_CONTROLLER:  # with 5 s, slurmctld 24.11 also gives up the nodes that are sound
+        extra = extra.replace("SlurmdTimeout=5", "SlurmdTimeout=15")
 
     def crash(self, node, row):
         """As when the machine loses its power."""

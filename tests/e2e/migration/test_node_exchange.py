@@ -7,6 +7,7 @@ the order of their names. FLURM_SLURM names Slurm's release; FLURM_CONTROLLER=fl
 FLURM_EXTRA has more lines for slurm.conf.
 """
 
+import contextlib
 import os
 import pathlib
 import re
@@ -222,8 +223,13 @@ class Exchange(unittest.TestCase):
         for node in self.site.names:
             self.assertNotIn(" error noded.", self.site.log(node))
         spool = pathlib.Path(self.site.dir, "spool")
-        wait_for(lambda: not [each for name in ("job*", "n?_*", "sock.*") for each in spool.glob("*/" + name)],
-                 20, "empty spools")
+
+        def left():
+            return [each for name in ("job*", "n?_*", "sock.*") for each in spool.glob("*/" + name)]
+
+        with contextlib.suppress(AssertionError):
+            wait_for(lambda: not left())
+        self.assertEqual(left(), [])
 
 
 if __name__ == "__main__":
