@@ -8,6 +8,7 @@ from harness.cluster import main
 from harness.guest import build_root, tool
 
 SYSTEM = "bookworm-test"
+COMMAND = "git checkout .source-revision && XDG_CACHE_HOME=/srv/cache ./test"  # that file is filled in for a copy
 
 
 class MinimalDebian(unittest.TestCase):
@@ -15,7 +16,7 @@ class MinimalDebian(unittest.TestCase):
         tool("debian-build", SYSTEM, "true")
         for words in ["init"], ["fetch", ROOT, "HEAD"], ["reset", "FETCH_HEAD"]:  # the linters need the history
             subprocess.run(["git", "-C", build_root(SYSTEM) + "/srv/flurm", *words], check=True, capture_output=True)
-        output = tool("debian-build", SYSTEM, "env", "XDG_CACHE_HOME=/srv/cache", "./test")
+        output = tool("debian-build", SYSTEM, "sh", "-c", COMMAND)
         print(output[output.index("Total Test time"):])
         self.assertNotIn("skipped entirely", output)
         self.assertRegex(output, r"\n\d{3} passed, 0 failed$")

@@ -70,7 +70,8 @@ def row(kind: str, name: str, values: Fields) -> Fields:
 
 def answers(site: HistorySite, program: str, option: str, queries: list[str]) -> list[str]:
     """One process answers all queries. It echoes each after its prompt."""
-    done = site.try_run(program, *option.split(), stdin="\n".join([*queries, "exit\n"]), timeout=300)
+    done = site.try_run(program, *option.split(), stdin="\n".join([*queries, "exit\n"]), timeout=300,
+                        env={"COLUMNS": "10000"})  # without a terminal type, readline cuts off a long echo
     parts = re.split(rf"^{program}: (?:show|cluster|exit).*\n?", done.stdout, flags=re.M)[1:]
     return (parts + [""] * len(queries))[:len(queries)]
 
