@@ -46,7 +46,7 @@ Result<void> restore_one(const std::string& program, const std::string& slurm_co
 
 Result<void> backup_create(const BackupOptions& options) {
   FLURM_TRY(const Site site, find_site(options.local_dir));
-  FLURM_TRY(const std::string bytes, 
+  FLURM_TRY(const std::string bytes,
             order(site, "/api/backup", {{"replaces_older", options.replaces_older ? "true" : "false"}}, kBackupMax));
   FLURM_TRY(const std::string text, described(bytes));
   FLURM_TRY(exec::NewFile file, exec::NewFile::replacing(options.file, 0600));

@@ -90,8 +90,8 @@ state::UpdateJobs requested_changes(const state::ClusterState& state, const conf
   if (c.pn_min_memory == model::kMemoryPerCpu) c.pn_min_memory = 0;  // none for each CPU is none at all
   if (c.wait4switch) c.wait4switch = std::min(*c.wait4switch, state.settings.switch_wait_max_s);
   c.reset_accrue_time = (desc.bitflags & kResetAccrueTime) != 0;
-  if (c.tres_per_node == "gres:0" || c.tres_per_node == "gres/0") c.tres_per_node = "";  // Gres=0
-  if (c.tres_per_node == "gres:") c.tres_per_node = "";                                  // Gres= of current clients
+  // Gres=0, and Gres= of current clients.
+  if (c.tres_per_node == "gres:0" || c.tres_per_node == "gres/0" || c.tres_per_node == "gres:") c.tres_per_node = "";
   if (c.account) c.account = conf::lower(*c.account);
   if (c.licenses) c.licenses = state::with_license_servers(state, *c.licenses);
   if (!state.settings.accounting) {  // nobody knows accounts and QOS then

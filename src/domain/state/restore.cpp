@@ -36,6 +36,11 @@ void skip_job_ids(ClusterState& state, std::uint32_t known) {
   state.next_job_id = first + (std::max(state.next_job_id, first) - first + known + margin) % id_range(state);
 }
 
+/// Beside slurmctld, the counter is Slurm's until FLURM has a range of its own.
+void skip_unknown_job_ids(ClusterState& state) {
+  if (!state.migration.beside_slurm() || state.migration.first_job_id != 0) skip_job_ids(state, 0);
+}
+
 void skip_past(ClusterState& state, JobId issued) {
   if (const auto lead = lead_over_counter(state, issued)) skip_job_ids(state, *lead + 1);
 }
@@ -209,7 +214,7 @@ std::size_t keep_from_repeating(ClusterState& state) {
 }  // namespace
 
 void go_on_from(ClusterState& state, TimeS time) {
-  if (!state.migration.beside_slurm() || state.migration.first_job_id != 0) skip_job_ids(state, 0);
+  skip_unknown_job_ids(state);
   state.sign_ins = {};
   state.audit_trail.next_id += kSkippedRecordIds;
   state.restored = {.backup_time = time, .reconciling = state.settings.accounting};
@@ -226,8 +231,8 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
   const TimeS backup_time = complete_until(state);
   if (options.next_job_id != 0)
     state.next_job_id = options.next_job_id;
-  else if (!state.migration.beside_slurm() || state.migration.first_job_id != 0)
-    skip_job_ids(state, 0);
+  else
+    skip_unknown_job_ids(state);
   apply_to(state, UseFormat{std::min(options.format, model::kSafeDefaults)});
   if (state.format >= model::kSafeDefaults)
     state.lineage = {.origin = (state_hash(state) + (options.holds ? 2 : 0)) | 1};
