@@ -2,6 +2,7 @@
 #include "acct/policy.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
@@ -312,6 +313,37 @@ std::uint64_t Policy::nodes_at_most(const Claimant& job) const {
     if (const std::uint64_t nodes = factored(limit(at->limits.grp_tres), factor); nodes != kInfinite64)
       return std::min(least, nodes);
   return least;
+}
+
+std::vector<NodeLimit> Policy::node_limits(const Claimant& job) const {
+  std::vector<NodeLimit> found;
+  Taken taken = overridden_limits(job);
+  const auto add = [&](const TresCounts& limits, TresKind kind, std::uint64_t scope, double factor = -1) {
+    if (!limits.contains(tres_node) || taken.has(kind, tres_node)) return false;
+    const Used used = used_by(scope);
+    const std::uint64_t most = factored(amount(limits, tres_node), factor);
+    NodeLimit limit{.counted = {}, .room = most - std::min(most, used.held(tres_node))};
+    if (used.running) std::ranges::copy(std::views::keys(used.running->nodes()), std::back_inserter(limit.counted));
+    if (used.begun) std::ranges::copy(std::views::keys(used.begun->nodes), std::back_inserter(limit.counted));
+    std::ranges::sort(limit.counted);
+    if (!limit.counted.empty()) found.push_back(std::move(limit));
+    return true;
+  };
+  const auto add_of_qos = [&](const TresCounts& limits, TresKind kind, std::uint64_t scope) {
+    if (add(limits, kind, scope)) taken.take(kind, tres_node);
+  };
+  const QosOrder order = qos_order(*books_, job);
+  const Assoc* own = books_->assocs().find(job.assoc);
+  const Assoc* account = own ? books_->account_assoc(own->cluster, own->account) : nullptr;
+  for (const Qos* qos : {order.first, order.second}) {
+    if (!qos) continue;
+    add_of_qos(qos->grp_tres, TresKind::grp, scope_key(Scope::qos, qos->id));
+    if (account) add_of_qos(qos->max_tres_pa, TresKind::max_account, scope_key(Scope::qos_account, qos->id, account->id));
+    add_of_qos(qos->max_tres_pu, TresKind::max_user, scope_key(Scope::qos_user, qos->id, job.user));
+  }
+  for (const Assoc* at = own; at; at = books_->assocs().find(at->parent_id))
+    add(at->limits.grp_tres, TresKind::grp, scope_key(Scope::assoc, at->id), limit_factor(order));
+  return found;
 }
 
 std::uint32_t Policy::least_priority_that_reserves(const Claimant& job) const {

@@ -64,6 +64,12 @@ using Submitted = PersistentMap<std::uint32_t>;
 /// Returns the reason why not, as a number (acct/limit_reason.hpp), or 0.
 std::uint32_t check_submission(const Books& books, const Submitted& submitted, Claimant& job);
 
+/// A limit on the nodes that a group of jobs has together. A node that one of them has costs a further job nothing.
+struct NodeLimit {
+  std::vector<std::uint32_t> counted;  ///< IDs of the nodes that the group has, sorted
+  std::uint64_t room = 0;              ///< for further nodes
+};
+
 class Running;
 struct Used;
 
@@ -96,6 +102,9 @@ class Policy {
   /// The limits on nodes, whatever is in use of them: a job that may do with fewer nodes gets no more. kInfinite64: none.
   /// Source: slurm 22.05 acct_policy_get_max_nodes().
   std::uint64_t nodes_at_most(const Claimant& job) const;
+
+  /// Those of the job's limits on the nodes of a group under which some nodes count already.
+  std::vector<NodeLimit> node_limits(const Claimant& job) const;
 
   /// MinPrioThreshold: jobs below keep nobody waiting. 0: there is none.
   std::uint32_t least_priority_that_reserves(const Claimant& job) const;

@@ -1,7 +1,7 @@
 // acct/running.hpp — what runs, as limits count it, brought from one state to the next by the jobs that differ.
 //
 // The planner asks in every pass, and to count ten thousand jobs anew would take longer than all the rest of it.
-// The hashed maps are only ever looked up, so their order decides nothing.
+// The order of the hashed maps decides nothing.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -25,6 +25,8 @@ class RunningJobs {
   /// A node counts once, however many of them are on it.
   std::uint64_t held(std::uint32_t tres) const;
   bool has_node(std::uint32_t node) const { return nodes_.contains(node); }
+  /// Each node, and how many of the jobs have it.
+  const std::unordered_map<std::uint32_t, std::uint32_t>& nodes() const { return nodes_; }
   /// As InUse::tres_run_s. It changes with the time, so it is summed up once a second, and only where a limit asks.
   std::uint64_t still_to_run_s(std::uint32_t tres, TimeS now) const;
 

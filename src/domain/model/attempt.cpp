@@ -33,6 +33,8 @@ void fields(codec::Archive& ar, Attempt& a) {
   ar("exit_code", a.exit_code);
   ar("evidence", a.evidence);
   ar("decision", a.decision);
+  ar("preempted_by", a.preempted_by, codec::since(kSafeDefaults));
+  ar("suspended_s", a.suspended_s, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, IdleGpus& idle) {
@@ -57,6 +59,7 @@ void fields(codec::Archive& ar, Recovery& r) {
   ar("reason", r.reason);
   ar("idle_gpus", r.idle_gpus, codec::since(21));
   ar("was_signaled", r.was_signaled, codec::since(kSafeDefaults));
+  ar("preempted_by", r.preempted_by, codec::since(kSafeDefaults));
 }
 
 }  // namespace flurm::model

@@ -53,6 +53,11 @@ struct Attempt {
   std::uint32_t exit_code = 0;  ///< a wait status
   std::string evidence;         ///< of a stall, or of idle GPUs
   std::string decision;         ///< on a retry; empty if the job had no retries for this outcome
+  JobId preempted_by;           ///< 0: it was not preempted, or the job is not known
+  std::int64_t suspended_s = 0;  ///< between `start` and `end`
+
+  /// As sacct's Elapsed.
+  std::int64_t run_s() const { return end - start - suspended_s; }
 };
 
 /// What an IdleGpus line has found in a run.
@@ -71,7 +76,7 @@ struct IdleGpus {
   }
 };
 
-/// Only jobs that have stalled, left GPUs idle, got a signal or were considered for a retry have this.
+/// Only jobs that have stalled, left GPUs idle, got a signal, were preempted or were considered for a retry have this.
 struct Recovery {
   std::uint16_t retries = 0;  ///< that it has used
   std::string avoided_nodes;  ///< that have failed it; before format 22, they are also in JobRequest::exc_nodes
@@ -85,6 +90,7 @@ struct Recovery {
   JobReason reason = JobReason::none;
   IdleGpus idle_gpus;
   bool was_signaled = false;  ///< by a user, so that its failure says nothing about its nodes
+  JobId preempted_by;         ///< 0: it is not being preempted, or the job is not known
   bool operator==(const Recovery&) const = default;
 };
 

@@ -263,6 +263,10 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   /// A run that its node cannot launch has that outcome also without a requeue, and a failed epilog is added to the
   /// reason of a failed prolog.
   attributes_script_failures = 22,
+  /// An attempt has the job that preempted it, and the time for which it was suspended.
+  details_attempts = 22,
+  /// Runs, retries and the events of nodes' health are counted, and the time of the last backup is kept.
+  counts_recoveries = 22,
 };
 
 constexpr std::uint16_t first_format(Rule rule) { return std::to_underlying(rule); }

@@ -26,10 +26,16 @@ struct Totals {
   std::uint64_t submitted = 0, started = 0;
   std::array<std::uint64_t, static_cast<std::size_t>(model::JobBase::oom) + 1> ended{};  ///< by JobBase
   std::vector<std::shared_ptr<const PartitionTimes>> times;
+  std::vector<std::uint64_t> runs;         ///< that have ended, by model::Outcome; grows as needed
+  std::vector<std::uint64_t> node_events;  ///< by model::NodeHealth::Event::Kind; grows as needed
+  std::uint64_t retries = 0;
+  TimeS last_backup;  ///< when the newest backup was written
 };
 
 /// For put_job(). `before` is null for a new record.
 void count_in_totals(ClusterState& state, const model::Job* before, const model::Job& now);
+/// Adds one to Totals::runs or Totals::node_events.
+void count_one(std::vector<std::uint64_t>& counts, std::size_t index);
 
 /// So many nodes report that a step of the job has ended on them.
 void note_job_use(ClusterState& state, JobId id, std::uint32_t slot, const model::StepUsage& usage,

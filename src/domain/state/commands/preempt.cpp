@@ -8,6 +8,7 @@
 #include "acct/preemption.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/jobs/retries.hpp"
 #include "state/rules.hpp"
 
 namespace flurm::state {
@@ -83,6 +84,7 @@ void tell_to_end(ClusterState& state, JobId id) {
 
 void begin_preempting(ClusterState& state, JobId id, const Job& preemptor) {
   const Job& first = *state.job(id);
+  const JobId preemptor_id = preemptor.id;
   const std::uint32_t grace_s =
       borrows_from(state, preemptor, first)
           ? first.request->warn_time
@@ -91,6 +93,7 @@ void begin_preempting(ClusterState& state, JobId id, const Job& preemptor) {
     edit_job(state, each, [&](Job& job) {
       job.preempt_time = state.now;
       job.end_time = std::min(job.end_time, state.now + grace_s);
+      if (state.follows(Rule::details_attempts)) recovery_of(job).preempted_by = preemptor_id;
     });
     if (grace_s != 0) tell_to_end(state, each);
   }

@@ -60,7 +60,12 @@ bool is_being_checked(const ClusterState& state, JobId id) {
   return found;
 }
 
-model::Recovery& recovery_of(Job& job) { return job.recovery ? *job.recovery : job.recovery.emplace(); }
+/// A run that ends while it is suspended has its end at the suspension, so Job::suspended_s can be more.
+std::int64_t suspended_in_run_s(const Job& job) {
+  if (!job.suspend_time) return 0;
+  const std::int64_t ran_s = job.ran_before_suspend_s + (job.end_time - job.suspend_time);
+  return std::max<std::int64_t>(job.end_time - job.start_time - ran_s, 0);
+}
 
 std::string why_no_retry(const Job& job, Outcome outcome) {
   if (!job.state.ended() || !recovery::retries_on(*job.request, outcome)) return "";
@@ -90,7 +95,9 @@ void record_attempt(ClusterState& state, JobId id, std::string decision) {
                       .outcome = outcome,
                       .exit_code = job.exit_code,
                       .evidence = job.recovery ? job.recovery->evidence : "",
-                      .decision = decision.empty() ? why_no_retry(job, outcome) : std::move(decision)},
+                      .decision = decision.empty() ? why_no_retry(job, outcome) : std::move(decision),
+                      .preempted_by = job.recovery ? job.recovery->preempted_by : JobId{0},
+                      .suspended_s = state.follows(Rule::details_attempts) ? suspended_in_run_s(job) : 0},
                      state.follows(Rule::shares_attempts));
   account_run(state, id, outcome);
 }

@@ -8,6 +8,8 @@
 
 namespace flurm::state {
 
+inline model::Recovery& recovery_of(model::Job& job) { return job.recovery ? *job.recovery : job.recovery.emplace(); }
+
 /// The job waits for the decision on its retry.
 inline bool is_undecided(const model::Job& job) {
   return job.recovery && job.recovery->is_undecided && !job.state.ended();
