@@ -199,7 +199,7 @@ struct Job {
   bool direct_set_priority = false;      // by an operator: the scheduler leaves it alone
   std::uint32_t time_limit = kNoVal32;   // minutes, the resolved one; kInfinite32 without limit
   std::string partition;                 // the one it runs in or will; a comma list while several are possible
-  SharedText other_partitions;           // of a run: where the next one may be as well
+  SharedText other_partitions;           // of a run: the list for the next one; before format 22 without `partition`
 
   TimeS submit_time, eligible_time, accrue_time, start_time, end_time, suspend_time, resize_time, last_sched_eval,
       preempt_time;

@@ -32,7 +32,7 @@ auto mapping(LaunchPrologs&, Stored&) { return std::pair(std::tie(), std::tie())
 auto mapping(EndJob& a, Stored& s) { return std::pair(std::tie(a.end), std::tie(s.end)); }
 auto mapping(SignalJob& a, Stored& s) { return std::pair(std::tie(a.signal, a.flags), std::tie(s.signal, s.flags)); }
 auto mapping(SuspendJob& a, Stored& s) { return std::pair(std::tie(a.resume), std::tie(s.op)); }
-auto mapping(Mail& a, Stored& s) { return std::pair(std::tie(a.event), std::tie(s.mail_event)); }
+auto mapping(Mail& a, Stored& s) { return std::pair(std::tie(a.event, a.record), std::tie(s.mail_event, s.ended)); }
 auto mapping(SignalStep& a, Stored& s) {
   return std::pair(std::tie(a.signal, a.terminate, a.step, a.node), std::tie(s.signal, s.flags, s.step, s.node));
 }
@@ -115,7 +115,8 @@ void fields(codec::Archive& ar, Effect& effect) {
   ar("port", stored.port);
   ar("user_id", stored.user_id);
   ar("group_id", stored.group_id);
-  if (ar.version() >= 12 && effect.is<effect::LogCompletion>()) {
+  if ((ar.version() >= 12 && effect.is<effect::LogCompletion>()) ||
+      (ar.version() >= model::kSafeDefaults && effect.is<effect::Mail>())) {
     auto job = stored.ended ? std::optional(*stored.ended) : std::nullopt;
     ar("ended", codec::present_bool(job));
     if (ar.fills() && job) stored.ended = std::make_shared<const model::Job>(std::move(*job));

@@ -42,7 +42,8 @@ struct SuspendJob {
   bool resume = false;
 };
 struct Mail {
-  std::uint16_t event = 0;  ///< a MAIL_JOB_* bit
+  std::uint16_t event = 0;                   ///< a MAIL_JOB_* bit
+  std::shared_ptr<const model::Job> record;  ///< at the event, with an empty payload; null before format 22
 };
 struct SignalStep {
   std::uint16_t signal = 0;

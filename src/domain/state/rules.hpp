@@ -267,6 +267,24 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   details_attempts = 22,
   /// Runs, retries and the events of nodes' health are counted, and the time of the last backup is kept.
   counts_recoveries = 22,
+  /// A job's age starts again after a hold, a dependency or a new begin time, and under new accrual limits.
+  restarts_age = 22,
+  /// A new end time renews --signal, and a new time limit does not count a suspension that is in progress.
+  follows_new_end_times = 22,
+  /// A dependency that has failed waits again if its job is requeued.
+  revives_dependencies = 22,
+  /// A partition can be deleted while pending jobs list it after another one.
+  deletes_listed_partitions = 22,
+  /// An srun can wait for its step while the job is suspended, and is woken at the resume.
+  wakes_steps_at_resume = 22,
+  /// A requeued job has its partitions in the order in which it listed them.
+  keeps_partition_order = 22,
+  /// A mail keeps the job as it was at the event, and an array's summary has the last run of each task.
+  mails_from_records = 22,
+  /// Accounting has the reason InactiveLimit for a run that has stalled.
+  names_stalls = 22,
+  /// A job that waits for other jobs' cores cannot be resumed by a request.
+  refuses_resume_out_of_turn = 22,
 };
 
 constexpr std::uint16_t first_format(Rule rule) { return std::to_underlying(rule); }
