@@ -2,6 +2,7 @@
 
 import ctypes
 import mmap
+import os
 import pathlib
 import platform
 import struct
@@ -37,3 +38,4 @@ class Clock:
             self.words[1], self.words[2] = time.monotonic_ns(), now - self.start
         self.moves.value += 1
         LIBC.syscall(SYS_FUTEX, ctypes.byref(self.moves), FUTEX_WAKE, 1 << 30, None, None, 0)
+        os.utime(self.path)

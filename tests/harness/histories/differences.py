@@ -12,10 +12,12 @@ from harness.histories.views import Fields
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d")
 USAGE = re.compile(r"sreport-.*|.*/(RawUsage|UsageRaw)")
 MARGIN_SECONDS, CPUS = STEP_SECONDS + 30, 12
+# With the generator's age priority, a job has over 10,000 points, and gains one each minute.
+AGE_MARGIN = 4
 # Which of these a pending job has depends on the scheduler's last pass.
 NO_RESOURCES = re.compile("Resources|Priority|ReqNodeNotAvail|Nodes.required")
 # Slurm sets these during scheduling passes, or loses them at a restart. test_generated.py compares most of them.
-NOT_COMPARED = re.compile(r"job/[^/]*/(AccrueTime|NumTasks|NumNodes|NumCPUs)|node/[^/]*/BootTime|"
+NOT_COMPARED = re.compile(r"job/[^/]*/(NumTasks|NumNodes|NumCPUs)|node/[^/]*/BootTime|"
                           r"reservation/[^/]*/Duration|"
                           r"json-jobs/[^/]*/(accrue_time|flags\..*|tasks|node_count|max_nodes|cpus)|"
                           r"json-nodes/[^/]*/boot_time")
@@ -50,6 +52,8 @@ def agree(field: str, expected: str | None, seen: str | None, jobs: int) -> bool
         return abs(int(expected) - int(seen)) <= (jobs + 1) * CPUS * 2 * STEP_SECONDS
     if field.endswith(("/Reason", "/state_reason")) and NO_RESOURCES.match(expected) and NO_RESOURCES.match(seen):
         return True
+    if field.endswith(("/Priority", "/priority")) and expected.isdigit() and seen.isdigit() and int(expected) > 10000:
+        return abs(int(expected) - int(seen)) <= AGE_MARGIN
     parse = datetime.datetime.fromisoformat
     return TIME.sub("@", expected) == TIME.sub("@", seen) and all(
         abs(parse(one) - parse(other)).total_seconds() <= MARGIN_SECONDS

@@ -1,19 +1,21 @@
 """Generates a history from a seed. Each step is chosen with Slurm's state in view, so that most of them have an effect.
 
-A seed draws a few themes, and only their settings and steps appear. That reaches deeper into each than a mix of all."""
+A history begins with the scenes of its seed (pairs.py). The seed also draws a few themes, and only their settings and
+steps appear in the rest. That reaches deeper into each than a mix of all."""
 
-import random
 from collections.abc import Callable, Iterator
 
+from harness.histories.avoided import is_avoided
+from harness.histories.draw import MISTAKES, NODES, UNFINISHED, USERS, Draw, job_id
 from harness.histories.history import STEPS_PER_HOUR, History
+from harness.histories.pairs import PREEMPTIONS, Change, Limit, Preemption, scenes_of
 from harness.histories.recording import Observation
+from harness.histories.scenes import Stage
 
-STEPS = 50
-USERS, NODES = ("daemon", "bin", "games"), ("n1", "n2", "n3")
+THEME_STEPS = 30
 ACCOUNTS, QOS = ("phys", "chem", "optics", "bio", "geo"), ("normal", "high", "low", "budget")
 MINUTES = (30, 90, 270, 1470, 4350, 43230)
 HOURS = (1, 1, 1, 2, 3, 5, 11, 24, 26, 75, 170)
-MISTAKES = 0.06
 # How many steps of each kind a theme adds to the draw.
 THEMES = {
     "arrays": {"submit": 2, "finish": 3},
@@ -35,11 +37,16 @@ THEMES = {
     "purges": {"wait": 2, "update_job": 1},
     "wrap": {"submit": 3, "finish": 3},
 }
-ALWAYS = {"submit": 5, "finish": 3, "wait": 4, "cancel": 1}
-SETUP = ("add qos high priority=10", "add qos low", "add account phys,chem description=science organization=faculty",
-         "add account optics parent=phys", "modify account root set qos=normal,high,low",
+ALWAYS = {"submit": 5, "finish": 3, "wait": 4, "cancel": 1, "start_step": 1}
+SETUP = ("add qos high priority=10", "add qos low", "add qos urgent priority=20",
+         "add account phys,chem description=science organization=faculty",
+         "add account optics parent=phys", "modify account root set qos=normal,high,low,urgent",
          "add user daemon account=optics", "add user bin account=chem,phys defaultaccount=chem",
          "add user games account=chem")
+PARTITIONS = ("PartitionName=main Nodes=ALL Default=YES", "PartitionName=short Nodes=n[2-3] MaxTime=270",
+              "PartitionName=side Nodes=ALL")
+# A point for each minute, on top of a base from which nice values are taken.
+AGE_PRIORITY = ("PriorityWeightAge=1440", "PriorityMaxAge=1-0", "PriorityWeightPartition=20000", "PriorityCalcPeriod=1")
 RESERVATION_FLAGS = ("maint", "ignore_jobs", "overlap", "flex", "magnetic", "daily", "weekly", "weekday", "weekend",
                      "hourly", "any_nodes", "static_alloc", "part_nodes", "replace", "replace_down", "time_float",
                      "no_hold_jobs_after", "purge_comp=30:00", "user_delete", "license_only", "force_start")
@@ -50,87 +57,109 @@ RECONFIGURED = ("MinJobAge=1800", "MinJobAge=88200", "Licenses=solver:1", "Licen
                 "AccountingStorageEnforce=limits,qos")
 
 
-class Generator:
+class Generator(Draw):
     def __init__(self, seed: int) -> None:
-        self.random = random.Random(seed)
-        self.themes = sorted(self.random.sample(sorted(THEMES), self.random.randint(3, 5)))
-        self.submitted: list[str] = []
+        super().__init__(seed)
+        self.scenes = scenes_of(seed)
+        self.themes = sorted(self.random.sample(sorted(THEMES), self.random.randint(2, 4)))
+        self.urgent = self.pick("-p urgent", "-q urgent")
         self.reservations = 0
-        self.state: dict[str, str] = {}
         self.history = History(tuple(self.settings()))
-
-    def chance(self, share: float) -> bool:
-        return self.random.random() < share
 
     def has(self, theme: str, share: float = 1) -> bool:
         return theme in self.themes and self.chance(share)
 
-    def pick(self, *choices: object) -> str:
-        return str(self.random.choice(choices))
-
-    def name(self, names: tuple[str, ...] | list[str]) -> str:
-        return "nosuch" if not names or self.chance(MISTAKES) else self.random.choice(names)
+    def preemption_settings(self, preemption: Preemption) -> Iterator[str]:
+        yield "slurm.conf PreemptMode=" + preemption.mode
+        if preemption.sends_user_signal:
+            yield "slurm.conf PreemptParameters=send_user_signal,suspend_grace_time=0"
+        if self.urgent.startswith("-p"):
+            yield "slurm.conf PreemptType=preempt/partition_prio"
+            yield f"slurm.conf PartitionName=DEFAULT GraceTime={preemption.grace_time}"
+            yield "slurm.conf PartitionName=urgent Nodes=ALL PriorityTier=2"
+        else:
+            yield from ("slurm.conf PreemptType=preempt/qos", "slurm.conf PriorityWeightQOS=100000")
+            yield "sacctmgr modify qos urgent set preempt=normal,low,high"
+            yield f"sacctmgr modify qos normal,low,high set gracetime={preemption.grace_time}"
 
     def settings(self) -> Iterator[str]:
-        main, short = "PartitionName=main Nodes=ALL Default=YES", "PartitionName=short Nodes=n[2-3] MaxTime=270"
+        conditions = [scene.condition for scene in self.scenes]
+        has_limit = any(isinstance(each, Limit) for each in conditions)
         lines = ["Licenses=solver:2", "AccountingStoreFlags=job_comment", "AccountingStorageEnforce="
-                 + self.pick("limits,qos", "limits,qos", "limits,qos,safe", "associations")]
+                 + self.pick("limits,qos", "limits,qos", "limits,qos,safe", *["associations"] * (not has_limit))]
         yield from ("sacctmgr " + line for line in SETUP)
-        if self.has("preemption"):
-            mode, grace = self.pick("REQUEUE", "REQUEUE", "CANCEL"), self.pick(0, 1800, 1800)
-            if self.chance(0.6):
-                lines += ["PreemptType=preempt/partition_prio", "PreemptMode=" + mode]
-                main, short = f"{main} GraceTime={grace}", short + " PriorityTier=2"
-            else:
-                lines += ["PreemptType=preempt/qos", "PreemptMode=" + mode, "PriorityWeightQOS=1000"]
-                yield "sacctmgr modify qos high set preempt=normal,low"
-                yield f"sacctmgr modify qos normal,low set gracetime={grace}"
+        if any(isinstance(each, Change) and "account=bio" in each.command for each in conditions):
+            yield from ("sacctmgr add account bio", f"sacctmgr add user {','.join(USERS)} account=bio")
+        preemptions = [each for each in conditions if isinstance(each, Preemption)]
+        if preemptions or self.has("preemption"):
+            yield from self.preemption_settings(self.random.choice(preemptions or PREEMPTIONS))
+        if self.chance(0.6):
+            lines += AGE_PRIORITY
         if self.has("backfill"):
             lines.append("SchedulerType=sched/backfill")
         if self.has("power"):
             lines += ["SuspendProgram={work}/scripts/suspend", "ResumeProgram={work}/scripts/resume",
                       "ResumeFailProgram={work}/scripts/resume-failed", "SuspendTimeout=10",
-                      "SuspendTime=" + self.pick(-1, 31536000, 31536000),
+                      "SuspendTime=31536000",
                       "SlurmctldParameters=power_save_interval=1,power_save_min_interval=0"]
         if self.has("power") or self.has("reboots"):
             lines.append("ResumeTimeout=1800")
         if self.has("wrap"):
-            lines += ["MaxJobId=770020", "MaxArraySize=10"]
+            lines += ["MaxJobId=770030", "MaxArraySize=10"]
         elif self.chance(0.25):
             lines.append("MinJobAge=88200")
         if self.has("dependencies", 0.3):
             lines.append("DependencyParameters=kill_invalid_depend")
-        if self.has("nodes"):
-            lines.append("ReturnToService=" + self.pick(0, 1, 2))
+        if self.has("nodes") or self.has("reboots"):  # with 2, the time of a node's return depends on pings
+            lines.append("ReturnToService=" + self.pick(0, 1))
         if self.has("purges"):
             age = self.pick("2hours", "12hours", "2days")
             kinds = ["Job", *(kind for kind in ("Event", "Resv", "Step", "Suspend") if self.chance(0.4))]
             yield from (f"slurmdbd.conf Purge{kind}After={age}" for kind in kinds)
         if self.chance(0.2):
             yield "zone Europe/Berlin"
-        yield from ("slurm.conf " + line for line in (*lines, main, short))
+        yield from ("slurm.conf " + line for line in (*lines, *PARTITIONS))
 
     def steps(self, latest: Callable[[], Observation]) -> Iterator[str]:
+        def look() -> dict[str, str]:
+            return {name: value for fields in latest().values() for name, value in fields.items()}
+
+        def played(steps: Iterator[str]) -> Iterator[str]:
+            nonlocal this_hour
+            for step in steps:
+                this_hour = 0 if step.startswith(("wait", "outage")) else this_hour + 1
+                yield step
+                self.state = look()
+                if "configure" in step:
+                    self.configured = self.state
+                if this_hour == STEPS_PER_HOUR - 3:
+                    yield from played(self.wait(1))
+
+        this_hour, self.configured = 0, look()
+        yield from played(self.scene_steps())
+        yield from played(self.theme_steps())
+
+    def scene_steps(self) -> Iterator[str]:
+        """The jobs of the last scene stay."""
+        for scene in self.scenes:
+            if left := {job.partition("_")[0] for job in self.rows("job", "JobState", *UNFINISHED)}:
+                yield "root: scancel --ctld " + " ".join(map(job_id, sorted(left)))
+            yield from Stage(self, scene, self.urgent).steps()
+
+    def theme_steps(self) -> Iterator[str]:
         """Ends with a wait, which brings usage up to date."""
         kinds = [kind for weights in (ALWAYS, *map(THEMES.get, self.themes)) for kind, weight in weights.items()
                  for _ in range(weight)]
-        count = this_hour = 0
-        while count < STEPS:
-            self.state = {name: value for fields in latest().values() for name, value in fields.items()}
-            kind = "wait" if this_hour >= STEPS_PER_HOUR - 3 else self.random.choice(kinds)
-            for step in getattr(self, kind)():
-                count, this_hour = count + 1, 0 if step.startswith(("wait", "outage")) else this_hour + 1
-                yield step
+        count = 0
+        while count < THEME_STEPS:
+            for step in getattr(self, self.random.choice(kinds))():
+                if not is_avoided(self, step):
+                    count += 1
+                    yield step
         yield "json"
-        self.state = {name: value for fields in latest().values() for name, value in fields.items()}
         yield from self.wait()
 
     # What exists.
-
-    def rows(self, kind: str, key: str = "", *values: str) -> list[str]:
-        return sorted(name.split("/")[1] for name, value in self.state.items()
-                      if name.startswith(kind + "/") and name.split("/", 2)[2] == key
-                      and (not values or any(each in value for each in values)))
 
     def job(self, *states: str) -> str:
         """A job, an array or one of its tasks; now and then one in another state, or purged."""
@@ -153,13 +182,13 @@ class Generator:
         return f"{kind}:{self.job()}" + "+30" * (kind == "after" and self.chance(0.4))
 
     def submit(self) -> Iterator[str]:
-        if len(self.rows("job")) > 11:
+        if len(self.rows("job", "JobState", *UNFINISHED)) > 9:
             yield from getattr(self, self.pick("finish", "cancel", "wait"))()
             return
-        name, user = f"j{len(self.submitted) + 1}", self.pick(*USERS)
+        user = self.pick(*USERS)
         sizes = ("-c4", "-c4", "-N2 -c4", "-N3 -c4") + (() if self.has("backfill") else ("-c1", "-c2", "-c2"))
-        words = ["-J", name, self.pick("-N4", "-c5", "--mem=99G") if self.chance(MISTAKES / 2) else self.pick(*sizes)]
-        is_short = self.chance(0.4 if self.has("preemption") else 0.15)
+        words = [self.pick("-N4", "-c5", "--mem=99G") if self.chance(MISTAKES / 2) else self.pick(*sizes)]
+        is_short = self.chance(0.15)
         words += ["-t", self.pick(*MINUTES[:3 if is_short and self.chance(0.9) else None])]
         reservations = self.rows("reservation")
         accounts = [row.split(":")[0] for row in self.rows("association") if row.endswith(":" + user)]
@@ -171,7 +200,8 @@ class Generator:
             (self.has("mail", 0.8), lambda: "--mail-type=" + self.pick(
                 "ALL", "END", "FAIL", "BEGIN,END", "REQUEUE", "TIME_LIMIT", "END,ARRAY_TASKS", "INVALID_DEPEND")),
             (reservations and self.chance(0.4), lambda: "--reservation=" + self.name(reservations)),
-            (self.has("qos", 0.6) or self.has("preemption", 0.5), lambda: "-q " + self.name(self.rows("qos"))),
+            (self.has("qos", 0.6), lambda: "-q " + self.name(self.rows("qos"))),
+            (self.has("preemption", 0.4), lambda: self.urgent),
             (self.has("accounts", 0.5), lambda: "-A " + self.name(accounts)),
             (self.has("backfill", 0.3), lambda: "--time-min=30"),
             (self.has("control", 0.15), lambda: "-H"),
@@ -182,18 +212,22 @@ class Generator:
             (self.chance(0.08), lambda: "-w " + self.name(NODES)),
         )
         words += [option() for is_wanted, option in options if is_wanted]
-        self.submitted.append(name)
-        yield f"{user}: sbatch " + " ".join(words)
+        yield self.sbatch(user, *words)
+
+    def start_step(self) -> Iterator[str]:
+        if running := self.rows("job", "JobState", "RUNNING"):
+            yield self.srun(self.pick(*running))
 
     def finish(self) -> Iterator[str]:
         running = self.rows("job", "JobState", "RUNNING")
         preempted = [job for job in running if job in self.rows("job", "PreemptTime", "T")]
+        steps = [step for step in self.rows("step") if step.partition(".")[0] in running]
         if running:
-            yield f"exit {self.pick(*running, *preempted * 3)} {self.pick(0, 0, 0, 1, 3)}"
+            yield f"exit {self.pick(*running, *preempted * 3, *steps)} {self.pick(0, 0, 0, 1, 3)}"
 
     def cancel(self) -> Iterator[str]:
         if self.submitted:
-            yield "root: scancel " + (self.job("PENDING", "RUNNING") if self.chance(0.85) else self.pick(
+            yield "root: scancel " + (self.job("PENDING", "RUNNING") if self.chance(0.85) else "--ctld " + self.pick(
                 "-u " + self.pick(*USERS), "-p short", "-t pending", "-A chem"))
 
     def control_job(self) -> Iterator[str]:
@@ -319,7 +353,7 @@ class Generator:
         yield "root: sacctmgr -i " + self.pick(*[f"modify qos {name} set {setting}"] * 7,
                                                "delete qos " + self.name(QOS[1:]),
                                                f"add qos {self.pick(*QOS)} {self.limit()}",
-                                               "modify account root set qos+=" + name)
+                                               f"modify user {self.pick(*USERS)} set qos+={name}")
 
     def dump_and_load(self) -> Iterator[str]:
         yield "dump"
@@ -340,7 +374,10 @@ class Generator:
         yield self.pick("restart slurmctld", "restart slurmctld", "restart slurmdbd", "restart " + self.pick(*NODES),
                         *["outage " + self.pick(*HOURS[:7])] * (3 * is_safe))
 
-    def wait(self) -> Iterator[str]:
+    def wait(self, *hours: int) -> Iterator[str]:
         """FLURM's timeouts of power saving begin anew at each leap of the clock, so no node is left to time out."""
         yield from ("boot " + node for node in self.rows("node", "State", "POWERING_UP"))
-        yield "wait " + self.pick(*HOURS)
+        if self.rows("node", "State", "POWER") and self.rows("job", "JobState", "PENDING"):
+            yield "root: scancel --ctld -t pending"
+        waits = [f"wait {each}" for each in hours or HOURS]
+        yield self.pick(*(each for each in waits if not is_avoided(self, each)))

@@ -14,7 +14,7 @@ import time
 import types
 import zoneinfo
 
-from harness import built_programs
+from harness import PROGRAMS, built_programs
 from harness.accounted import MariaDb
 from harness.cluster import wait_for
 from harness.histories.clock import Clock, build_library
@@ -37,6 +37,7 @@ PriorityCalcPeriod=10
 PriorityDecayHalfLife=0
 PriorityUsageResetPeriod=YEARLY
 CompleteWait=600
+PreemptParameters=suspend_grace_time=0
 MessageTimeout=100
 SlurmdTimeout=0
 FirstJobId=770001
@@ -46,23 +47,21 @@ RebootProgram={work}/scripts/reboot
 ResvProlog={work}/scripts/resv-prolog
 ResvEpilog={work}/scripts/resv-epilog
 """
-# A job runs until the history writes its exit code into its FIFO.
 JOB = """#!/bin/sh
-fifo=$SLURM_JOB_NAME${SLURM_ARRAY_TASK_ID:+_$SLURM_ARRAY_TASK_ID}
-[ -p $fifo ] || mkfifo -m 666 $fifo
-read code <>$fifo
-exit $code
+exec ../history_job $SLURM_JOB_NAME${SLURM_ARRAY_TASK_ID:+_$SLURM_ARRAY_TASK_ID}
 """
 SCRIPTS = {"mail": "$2 to $3", "reboot": "", "resv-prolog": "$1", "resv-epilog": "$1", "suspend": "$1", "resume": "$1",
            "resume-failed": "$1"}
 
 
 class Shared(contextlib.ExitStack):
-    """What all sites of a run use: the clock's library, and a database server that starts on demand."""
+    """What all sites of a run use: the clock's library, the jobs' program, and a database server."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.library = build_library(self.new_directory("/tmp"))
+        directory = self.new_directory("/tmp")
+        self.library, self.job_program = build_library(directory), directory + "/history_job"
+        subprocess.run(["cc", "-o", self.job_program, PROGRAMS + "/history_job.c"], check=True)
         self.programs = os.path.realpath(built_programs())
         self.server: MariaDb | None = None
         self.starting, self.numbers = threading.Lock(), itertools.count()
@@ -115,6 +114,7 @@ class HistorySite(SideBySide):
         self.job_ids: dict[str, str] = {}  # by name, of the submissions that were accepted
         self.job_names: dict[str, list[str]] = {}  # by ID, which a wrap can give to several
         self.fifos, self.ledger = pathlib.Path(self.work, "fifos"), pathlib.Path(self.work, "scripts/ledger")
+        self.reports = pathlib.Path(self.work, "reports")
         self.database_name = ""
 
     def hardware(self) -> str:
@@ -141,12 +141,13 @@ class HistorySite(SideBySide):
 
     def configure(self) -> None:
         self.write_slurm_conf()
-        for directory in (self.fifos, self.ledger.parent):
+        for directory in (self.fifos, self.reports, self.ledger.parent):
             directory.mkdir()
             directory.chmod(0o1777)
         self.ledger.touch()
         self.ledger.chmod(0o666)
         pathlib.Path(self.work, "job").write_text(JOB)
+        os.symlink(self.shared.job_program, self.work + "/history_job")
         # Written by a child: another thread's fork would keep our descriptor open, and exec would fail.
         subprocess.run(["sh", "-ec", "".join(
             f"printf '#!/bin/sh\\necho \"{name} {words}\" >>{self.ledger}\\n' >{name}; chmod 755 {name}\n"
@@ -214,6 +215,8 @@ class HistorySite(SideBySide):
 
     def client(self, user: str, command: str) -> subprocess.CompletedProcess[str]:
         words = shlex.split(self.expand(command))
+        if words[0] == "srun":
+            return self.start_step(user, words)
         if words[0] != "sbatch":
             return self.try_run(*words, user=user, timeout=300)
         done = self.try_run(*words, "-o/dev/null", f"-D{self.fifos}", "job", user=user, timeout=300)
@@ -222,6 +225,16 @@ class HistorySite(SideBySide):
             self.job_ids[name] = accepted[1]
             self.note_job(accepted[1], name)
         return done
+
+    def start_step(self, user: str, words: list[str]) -> subprocess.CompletedProcess[str]:
+        """srun stays outside of the job. Inside, it would get the job's signals too, and race them to its task."""
+        name = words[words.index("-J") + 1]
+        with tempfile.TemporaryFile("w+") as errors:
+            srun = self.spawn(*words, "-N1", "-n1", "--overlap", f"-D{self.fifos}", self.work + "/history_job", name,
+                              user=user, stdout=subprocess.DEVNULL, stderr=errors)
+            wait_for(lambda: srun.poll() is not None or name in self.live_scripts(), 120, "the start of " + name)
+            errors.seek(0)
+            return subprocess.CompletedProcess(words, srun.poll() or 0, "", errors.read())
 
     def step_exit(self, job: str, code: str) -> None:
         if (descriptor := self.open_fifo(job)) is not None:

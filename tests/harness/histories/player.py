@@ -14,7 +14,7 @@ from harness.histories.history import HOUR, STEP_SECONDS, History
 from harness.histories.history_site import HistorySite, Shared
 from harness.histories.intended import expectations
 from harness.histories.recording import Observation, Recording
-from harness.histories.views import VIEWS, Fields
+from harness.histories.views import VIEWS, Fields, rows
 
 # After a leap of its clock, FLURM gives the nodes 17 s to report before it enforces time limits. Two seconds are none.
 ROUNDS, ROUND_SECONDS = 11, 2
@@ -28,10 +28,12 @@ def job_states(state: Fields) -> Fields:
 
 
 def is_in_transit(state: Fields) -> bool:
-    """A job is being launched or cleaned up."""
-    states, scripts = job_states(state), {name.split("/")[1] for name in state if name.startswith("script/")}
-    return ("COMPLETING" in states.values()
-            or scripts != {job for job, value in states.items() if value in ("RUNNING", "SUSPENDED")})
+    """A job or step is being launched, suspended, resumed or cleaned up."""
+    states, process_of = job_states(state), {"RUNNING": "waiting", "SUSPENDED": "stopped"}
+    names = [job for job in states if states[job] in process_of] + rows(state, "step")
+    expected = {name: process_of.get(states.get(name.partition(".")[0], "")) for name in names}
+    return "COMPLETING" in states.values() or expected != {
+        name: state[f"script/{name}/process"] for name in rows(state, "script")}
 
 
 class Player:
@@ -41,7 +43,7 @@ class Player:
 
     def move_to(self, now: int) -> None:
         self.clock.move_to(max(now, self.clock.now))
-        time.sleep(0.02 if self.site.is_slurm else 0.11)  # stepped_clock.c wakes the event loops
+        time.sleep(0.01)  # lets a daemon whose timer has fired reach the others
         self.site.wait_until_idle()
 
     def catch_up(self, has_leapt: bool) -> None:
@@ -94,7 +96,7 @@ class SlurmPlayer(Player):
         before, deadline = self.state, time.monotonic() + CLEANUP_TIMEOUT
         self.state = views.controller(self.site)
         while is_in_transit(self.state) and time.monotonic() < deadline:
-            time.sleep(0.7)
+            time.sleep(0.2)
             self.state = views.controller(self.site)
         return self.state != before
 
@@ -109,8 +111,8 @@ class SlurmPlayer(Player):
         if has_leapt:
             self.settle()
 
-    def times(self, rows: Iterable[str], key: str) -> list[int]:
-        texts = (self.state.get(f"{row}/{key}", "") for row in rows)
+    def times(self, names: Iterable[str], key: str) -> list[int]:
+        texts = (self.state.get(f"{row}/{key}", "") for row in names)
         return [int(datetime.datetime.fromisoformat(text).replace(tzinfo=self.site.zone).timestamp())
                 for text in texts if text.startswith("203")]
 
@@ -146,7 +148,7 @@ class SlurmPlayer(Player):
         self.settle()
         changed = {name.partition("/")[0] for name, _ in before.items() ^ self.state.items()}
         further = views.further_views(step, changed)
-        if changed & {"job", "node", "reservation"}:
+        if changed & {"job", "step", "node", "reservation"}:
             self.wait_for_records()
         if "usage" in further:
             self.site.try_run("sacctmgr", "-i", "roll", timeout=300)  # waits for the rollup that the hour has started

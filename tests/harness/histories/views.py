@@ -2,6 +2,7 @@
 
 import collections
 import json
+import os
 import re
 import subprocess
 from collections.abc import Callable, Iterator
@@ -9,6 +10,7 @@ from collections.abc import Callable, Iterator
 from harness.differential.fields import flattened, record
 from harness.histories.history import HOUR, START
 from harness.histories.history_site import HistorySite
+from harness.histories.job_reports import process_state, runs
 
 Fields = dict[str, str]
 
@@ -19,7 +21,8 @@ UNSTEADY = {
     "node": "CPULoad FreeMem OS Version Port SlurmdStartTime LastBusyTime",
 }
 SACCT = ("JobID,JobName,User,Account,QOS,Partition,State,ExitCode,Submit,Eligible,Start,End,Timelimit,NodeList,"
-         "AllocTRES,Reservation,Comment")
+         "AllocTRES,Reservation,Comment,DerivedExitCode")
+SACCT_OF_STEPS = ("JobName", "State", "ExitCode", "Start", "End", "NodeList")
 LIMITS = "GrpJobs,GrpSubmit,GrpTRES,GrpTRESMins,GrpTRESRunMins,GrpWall,MaxTRES,MaxTRESMins,MaxWall,Priority"
 # The number of columns that name a row, and the query.
 SACCTMGR = {
@@ -68,6 +71,14 @@ def row(kind: str, name: str, values: Fields) -> Fields:
                                              if key not in unsteady}
 
 
+def rows(fields: Fields, kind: str, key: str = "", *values: str) -> list[str]:
+    """The names of the rows that have this key, and one of `values` in it."""
+    prefix, suffix = kind + "/", "/" + key
+    return sorted(name[len(prefix):-len(suffix)] for name, value in fields.items()
+                  if name.startswith(prefix) and name.endswith(suffix) and name.count("/") == suffix.count("/") + 1
+                  and (not values or any(each in value for each in values)))
+
+
 def answers(site: HistorySite, program: str, option: str, queries: list[str]) -> list[str]:
     """One process answers all queries. It echoes each after its prompt."""
     done = site.try_run(program, *option.split(), stdin="\n".join([*queries, "exit\n"]), timeout=300,
@@ -105,6 +116,30 @@ def jobs(site: HistorySite, text: str) -> Fields:
     return out
 
 
+def steps(text: str) -> Fields:
+    """Those of srun, whose names begin with that of their job."""
+    out: Fields = {}
+    for values in (record(line) for line in text.splitlines() if re.match(r"StepId=\S+\.\d", line)):
+        out |= row("step", values["Name"], {key: values[key] for key in ("Partition", "NodeList")})
+    return out
+
+
+def scripts(site: HistorySite) -> Fields:
+    """The variables of the scripts and steps that are alive, and the signals of every run."""
+    out: Fields = {}
+    alive = site.live_scripts()
+    for name in os.listdir(site.reports):
+        reported = runs(site, name)
+        for number, run in enumerate(reported, 1):
+            if run.signals:
+                out[f"signals/{name}{f'#{number}' * (number > 1)}/"] = " ".join(run.signals)
+        if name in alive:
+            job = re.split("[_.]", name)[0]
+            out |= row("script", name, {key: masked(site, value, job) for key, value in reported[-1].variables.items()})
+            out[f"script/{name}/process"] = process_state(reported[-1])
+    return out
+
+
 def cached_limits(text: str) -> Iterator[tuple[str, str, Fields]]:
     """The controller's associations and QOS, with the counters of their limits."""
     for block in re.split(r"^(?=ClusterName=|QOS=)", text, flags=re.M)[1:]:
@@ -119,9 +154,9 @@ def cached_limits(text: str) -> Iterator[tuple[str, str, Fields]]:
 def controller(site: HistorySite) -> Fields:
     kinds = {"node": "NodeName", "partition": "PartitionName", "reservation": "ReservationName",
              "license": "LicenseName"}
-    job_text, limits, *others = answers(site, "scontrol", "-oa", ["show job", "show assoc_mgr flags=assoc,qos",
-                                                                  *("show " + kind for kind in kinds)])
-    out = jobs(site, job_text)
+    job_text, step_text, limits, *others = answers(
+        site, "scontrol", "-oa", ["show " + each for each in ("job", "step", "assoc_mgr flags=assoc,qos", *kinds)])
+    out = jobs(site, job_text) | steps(step_text) | scripts(site)
     for (kind, key), text in zip(kinds.items(), others):
         for values in (record(line) for line in text.splitlines() if line.startswith(key + "=")):
             out |= row(kind, values.pop(key), values)
@@ -130,7 +165,6 @@ def controller(site: HistorySite) -> Fields:
         if "AccountingStorageEnforce=limits" not in site.extra:  # then Slurm does not count
             counted = {key: value.partition("(")[0] for key, value in counted.items()}
         out |= row("cached-" + kind, name, counted | {"GrpTRESMins": values["GrpTRESMins"].partition("(")[0]})
-    out |= {f"script/{name}/": "present" for name in site.live_scripts()}
     calls = re.sub(r"(?<= time) [\d:-]+| \(77\d{4}\)|77\d{4}", "", site.ledger.read_text())
     for call, count in collections.Counter(calls.splitlines()).items():
         out["program/" + call.replace("/", " ").strip() + "/"] = f"{count} calls"
@@ -140,13 +174,22 @@ def controller(site: HistorySite) -> Fields:
 def job_records(site: HistorySite) -> Fields:
     out: Fields = {}
     seen: collections.Counter[str] = collections.Counter()
-    text = site.try_run("sacct", "-aXDP", "-S2030-01-01", "-E2031-01-01", "-o" + SACCT, timeout=300).stdout
+    text = site.try_run("sacct", "-aDP", "-S2030-01-01", "-E2031-01-01", "-o" + SACCT, timeout=300).stdout
+    records: list[list[Fields]] = []  # of a job, and of its steps
+    for values in table_rows(text):
+        if "." not in values["JobID"]:
+            records.append([])
+        records[-1].append(values)
     # When a pending job gets its record is not specified.
-    rows = (values for values in table_rows(text) if values["State"] != "PENDING")
-    for values in reversed(sorted(rows, key=lambda each: each["Submit"])):
+    started = (each for each in records if each[0]["State"] != "PENDING")
+    for values, *of_steps in reversed(sorted(started, key=lambda each: each[0]["Submit"])):
         for name in tasks(values.pop("JobName"), values.pop("JobID").partition("_")[2]):
             seen[name] += 1
-            out |= row("sacct", name + f"#{seen[name]}" * (seen[name] > 1), values)
+            name += f"#{seen[name]}" * (seen[name] > 1)
+            out |= row("sacct", name, values)
+            for step in of_steps:
+                out |= row("sacct-step", name + "." + step["JobID"].partition(".")[2],
+                           {key: step[key] for key in SACCT_OF_STEPS})
     return out
 
 
@@ -203,7 +246,8 @@ def further_views(step: str, changed_kinds: set[str]) -> list[str]:
     Usage is brought up to date periodically, so it is only comparable then."""
     if step.startswith(("wait", "outage")):
         return ["job_records", "database", "usage"]
-    is_about_jobs = re.match(r"exit|json|\w+: (sbatch|scancel|scontrol .*\{j)", step)
-    return [*["job_records"] * ("job" in changed_kinds or not is_about_jobs and "scontrol" not in step),
+    is_about_jobs = re.match(r"exit|json|\w+: (sbatch|srun|scancel|scontrol .*\{j)", step)
+    return [*["job_records"] * (bool(changed_kinds & {"job", "step"})
+                                or not is_about_jobs and "scontrol" not in step),
             *["database"] * (not is_about_jobs or bool(changed_kinds & {"node", "reservation"})),
             *["json_documents"] * (step == "json")]

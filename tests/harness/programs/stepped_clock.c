@@ -5,12 +5,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/futex.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/sysinfo.h>
@@ -180,6 +182,8 @@ int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, co
 // slurmdbd 24.11 sleeps until the next rollup.
 unsigned sleep(unsigned seconds) {
   if (program != kSlurmDaemon) return REAL(sleep)(seconds);
+  // With a new MariaDB client, the first connection fails for lack of TLS, and slurmdbd waits this long for the next.
+  if (seconds == 5 && !strcmp(program_invocation_short_name, "slurmdbd")) return usleep(100000);
   const long end = shared->now + seconds;
   for (long tenths = 0; tenths < 10L * seconds && shared->now < end; ++tenths) usleep(100000);
   return 0;
@@ -202,8 +206,21 @@ int timer_settime(timer_t timer, int flags, const struct itimerspec* value, stru
   return REAL(timer_settime)(timer, flags, &real, old);
 }
 
-// An event loop notices a move within this time.
+// Each move also touches the clock's file, which wakes FLURM's event loops.
 int epoll_wait(int fd, struct epoll_event* events, int count, int timeout_ms) {
-  const int is_capped = (program == kFlurmctld || program == kFlurmdbd) && timeout_ms > 100;
-  return REAL(epoll_wait)(fd, events, count, is_capped ? 100 : timeout_ms);
+  if ((program != kFlurmctld && program != kFlurmdbd) || timeout_ms <= 0)
+    return REAL(epoll_wait)(fd, events, count, timeout_ms);
+  static __thread int watch;
+  static __thread pid_t owner;
+  if (owner != getpid()) {
+    owner = getpid();
+    watch = inotify_init1(IN_CLOEXEC);
+    if (inotify_add_watch(watch, getenv("STEPPED_CLOCK"), IN_ATTRIB) < 0) abort();
+    return 0;
+  }
+  struct pollfd sources[] = {{fd, POLLIN}, {watch, POLLIN}};
+  if (poll(sources, 2, timeout_ms) < 0) return -1;
+  char notes[256];
+  if (sources[1].revents && read(watch, notes, sizeof notes) < 0) return -1;
+  return REAL(epoll_wait)(fd, events, count, 0);
 }

@@ -1,0 +1,38 @@
+"""What the scripts and steps of jobs have seen, from the reports that history_job.c writes."""
+
+import contextlib
+import pathlib
+import re
+import typing
+
+from harness.histories.history_site import HistorySite
+
+# Process IDs, ports, unique IDs, and what the site or the client gives every job.
+UNSTEADY = re.compile(r".*(_PID|_PORT|SLUID|_PRIO_PROCESS)|SLURM_(CONF|SUBMIT_\w+|WORKING_CLUSTER|UMASK|RLIMIT_\w+)")
+
+
+class Run(typing.NamedTuple):
+    pid: str
+    variables: dict[str, str]
+    signals: list[str]
+
+
+def runs(site: HistorySite, name: str) -> list[Run]:
+    """A job that was requeued has several."""
+    def parse(text: str) -> Run:
+        variables = {key: site.time_text(int(value)) if key.endswith("_TIME") else value
+                     for key, value in re.findall(r"^(\w+)=(.*)", text, re.M) if not UNSTEADY.fullmatch(key)}
+        # Whether a second SIGTERM still finds the process depends on timing.
+        signals = re.findall(r"^signal (\w+)", re.sub(r"(signal TERM\n)+", r"\1", text), re.M)
+        return Run(text.partition("\n")[0], variables, signals)
+
+    return [parse(text) for text in re.split(r"^run ", (site.reports / name).read_text(), flags=re.M)[1:]]
+
+
+def process_state(run: Run) -> str:
+    with contextlib.suppress(OSError):
+        if pathlib.Path(f"/proc/{run.pid}/stat").read_text().rpartition(") ")[2].startswith("T"):
+            return "stopped"
+        if "TERM" not in run.signals:
+            return "waiting"
+    return "ending"
