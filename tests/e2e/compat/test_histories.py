@@ -6,6 +6,7 @@ FLURM_LIVE   1: play the recorded steps on Slurm's daemons too, instead of readi
 """
 
 import collections
+import itertools
 import os
 import pathlib
 import tempfile
@@ -17,6 +18,7 @@ from harness.histories.history import History
 from harness.histories.history_site import Shared
 from harness.histories.hunt import report
 from harness.histories.intended import INTENDED, expectations
+from harness.histories.pairs import CONDITIONS, OPTIONS, SEEDS_PER_CYCLE, Preemption, scenes_of
 from harness.histories.player import record, replay
 from harness.histories.recording import Recording
 from harness.histories.shrink import shrink
@@ -57,6 +59,22 @@ class Harness(unittest.TestCase):
         self.assertEqual(differences(slurm, slurm | close, 1), [])
         self.assertEqual([each.field for each in differences(slurm, slurm | wrong, 1)], list(wrong))
         self.assertEqual([each.field for each in differences(slurm, {}, 1)], ["sacct/j1/", "sreport-used/phys/"])
+
+    def test_margins_hide_no_age(self):
+        slurm = {"job/j1/": "present", "job/j1/JobState": "PENDING", "job/j1/Priority": "20003"}
+        self.assertEqual(differences(slurm, slurm | {"job/j1/Priority": "20005"}, 1), [])
+        self.assertEqual(len(differences(slurm, slurm | {"job/j1/Priority": "20033"}, 1)), 1)
+
+    def test_a_cycle_of_seeds_has_each_pair_once(self):
+        for cycle in (0, 7):
+            hands = [scenes_of(cycle * SEEDS_PER_CYCLE + number) for number in range(SEEDS_PER_CYCLE)]
+            scenes = list(itertools.chain(*hands))
+            self.assertCountEqual([(scene.condition, option) for scene in scenes for job in scene.jobs for option in job],
+                                  itertools.product(CONDITIONS, OPTIONS))
+            for hand in hands:
+                self.assertLessEqual(sum(isinstance(scene.condition, Preemption) for scene in hand), 1)
+            for job in (job for scene in scenes for job in scene.jobs):
+                self.assertEqual(len({option.subject for option in job}), len(job))
 
     def test_a_recording_survives_its_file(self):
         recording = Recording("26.05", History(("zone UTC",), ("dump", "json", "wait 1")), [

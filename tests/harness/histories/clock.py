@@ -1,6 +1,7 @@
 """A clock that moves only when the test says so. It applies to the processes that preload stepped_clock.c."""
 
 import ctypes
+import datetime
 import mmap
 import os
 import pathlib
@@ -20,6 +21,10 @@ def build_library(directory: str) -> str:
     library = directory + "/stepped_clock.so"
     subprocess.run(["cc", "-O1", "-shared", "-fPIC", "-o", library, PROGRAMS + "/stepped_clock.c"], check=True)
     return library
+
+
+def time_text(seconds: int, zone: datetime.tzinfo) -> str:
+    return datetime.datetime.fromtimestamp(seconds, zone).strftime("%Y-%m-%dT%H:%M:%S")
 
 
 class Clock:

@@ -12,8 +12,8 @@ from harness.histories.views import Fields
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d")
 USAGE = re.compile(r"sreport-.*|.*/(RawUsage|UsageRaw)")
 MARGIN_SECONDS, CPUS = STEP_SECONDS + 30, 12
-# With the generator's age priority, a job has over 10,000 points, and gains one each minute.
-AGE_MARGIN = 4
+# With the generator's age priority, a job has more than this many points, and gains one each minute.
+AGED_PRIORITY, AGE_MARGIN, AGE_WEIGHT = 10000, 4, 1440
 # Which of these a pending job has depends on the scheduler's last pass.
 NO_RESOURCES = re.compile("Resources|Priority|ReqNodeNotAvail|Nodes.required")
 # Slurm sets these during scheduling passes, or loses them at a restart. test_generated.py compares most of them.
@@ -52,12 +52,20 @@ def agree(field: str, expected: str | None, seen: str | None, jobs: int) -> bool
         return abs(int(expected) - int(seen)) <= (jobs + 1) * CPUS * 2 * STEP_SECONDS
     if field.endswith(("/Reason", "/state_reason")) and NO_RESOURCES.match(expected) and NO_RESOURCES.match(seen):
         return True
-    if field.endswith(("/Priority", "/priority")) and expected.isdigit() and seen.isdigit() and int(expected) > 10000:
-        return abs(int(expected) - int(seen)) <= AGE_MARGIN
     parse = datetime.datetime.fromisoformat
     return TIME.sub("@", expected) == TIME.sub("@", seen) and all(
         abs(parse(one) - parse(other)).total_seconds() <= MARGIN_SECONDS
         for one, other in zip(TIME.findall(expected), TIME.findall(seen)))
+
+
+def has_same_age(expected: Fields, seen: Fields, field: str) -> bool:
+    """A job that starts in a wait keeps the age of the last calculation, which can be that of the stop before."""
+    row = row_of(field)
+    if not field.endswith(("/Priority", "/priority")) or not (expected.get(field, "") + seen.get(field, "")).isdigit():
+        return False
+    is_pending = "PENDING" in expected.get(row + "JobState", expected.get(row + "job_state", ""))
+    one, other = int(expected.get(field) or 0), int(seen.get(field) or 0)
+    return one > AGED_PRIORITY and abs(one - other) <= (AGE_MARGIN if is_pending else AGE_WEIGHT)
 
 
 def is_unstarted_cancelled_task(fields: Fields, row: str) -> bool:
@@ -75,6 +83,8 @@ def differences(expected: Fields, seen: Fields, jobs: int) -> list[Difference]:
             return False
         if field == row and row.startswith("sreport-used/"):  # without usage, there is no row
             return not agree(row + "Used", expected.get(row + "Used", "0"), seen.get(row + "Used", "0"), jobs)
+        if has_same_age(expected, seen, field):
+            return False
         if field == "client//errors":  # only explains an exit code
             return expected.get("client//exit") != seen.get("client//exit")
         return field == row or (row in expected and row in seen and not NOT_COMPARED.fullmatch(field))

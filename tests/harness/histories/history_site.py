@@ -1,7 +1,7 @@
 """A cluster of Slurm's or FLURM's daemons with a stepped clock, and the steps of a history on it."""
 
 import contextlib
-import datetime
+import functools
 import itertools
 import os
 import pathlib
@@ -17,7 +17,7 @@ import zoneinfo
 from harness import PROGRAMS, built_programs
 from harness.accounted import MariaDb
 from harness.cluster import wait_for
-from harness.histories.clock import Clock, build_library
+from harness.histories.clock import Clock, build_library, time_text
 from harness.histories.history import HOUR, START, History
 from harness.side_by_side import DAEMONS, SideBySide
 from harness.slurm_site import SLURMDBD_CONF
@@ -62,6 +62,7 @@ class Shared(contextlib.ExitStack):
         directory = self.new_directory("/tmp")
         self.library, self.job_program = build_library(directory), directory + "/history_job"
         subprocess.run(["cc", "-o", self.job_program, PROGRAMS + "/history_job.c"], check=True)
+        self.answers = self.new_directory(IN_MEMORY)
         self.programs = os.path.realpath(built_programs())
         self.server: MariaDb | None = None
         self.starting, self.numbers = threading.Lock(), itertools.count()
@@ -172,9 +173,24 @@ class HistorySite(SideBySide):
         return self
 
     def __exit__(self, *details: object) -> None:
+        if "shell" in vars(self):
+            self.shell.communicate()
         super().__exit__(*details)
         if self.database_name:
             self.shared.server.sql("drop database " + self.database_name)
+
+    @functools.cached_property
+    def shell(self) -> subprocess.Popen[str]:
+        # Without a terminal type, readline cuts off a long echo.
+        return self.spawn("COLUMNS=10000", "sh", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env={})
+
+    def ask(self, *words: str, stdin: str = "") -> str:
+        """The output of a client that root runs. A shell that stays in the site halves the cost of that."""
+        answer = pathlib.Path(self.shared.answers, os.path.basename(self.folder))
+        self.shell.stdin.write(f"{shlex.join(words)} >{answer} 2>/dev/null <<'END'\n{stdin}\nEND\necho\n")
+        self.shell.stdin.flush()
+        self.shell.stdout.readline()
+        return answer.read_text()
 
     def wait_until_idle(self, *daemons: str) -> None:
         """By default the controller and the accounting daemon."""
@@ -185,7 +201,7 @@ class HistorySite(SideBySide):
         while any(map(is_busy, pids)):
             waited = time.monotonic() - start
             assert waited < 600, "a daemon does not come to rest"
-            time.sleep(min(0.1 + waited / 2, 2))
+            time.sleep(min(0.02 + waited / 2, 2))
 
     def open_fifo(self, name: str) -> int | None:
         """None unless the job's script is waiting."""
@@ -203,7 +219,7 @@ class HistorySite(SideBySide):
             self.job_names[job_id].append(name)
 
     def time_text(self, seconds: int) -> str:
-        return datetime.datetime.fromtimestamp(seconds, self.zone).strftime("%Y-%m-%dT%H:%M:%S")
+        return time_text(seconds, self.zone)
 
     def expand(self, text: str) -> str:
         """{j3} is that job's ID, and {+90} is 90 minutes after the start of this hour."""

@@ -4,11 +4,13 @@ An entry needs a reason why FLURM's result is the better one. A fault of FLURM d
 """
 
 import collections
+import functools
 import re
 from collections.abc import Iterator
 
 from harness.histories.intended_entry import Intended, Past, row_of
 from harness.histories.intended_nodes import NODES
+from harness.histories.intended_runs import RUNS
 from harness.histories.recording import Observation, Recording
 
 
@@ -85,7 +87,13 @@ INTENDED = (
     Intended("shows `(null)` for any job without a QOS", "shows an empty string if the requested one never existed",
              "job/[^/]*/QOS", unset_if_empty),
     *NODES,
+    *RUNS,
 )
+
+
+@functools.cache
+def entries_for(field: str) -> list[Intended]:
+    return [entry for entry in INTENDED if re.fullmatch(entry.fields, field)]
 
 
 def expectations(recording: Recording, used: collections.Counter[Intended] | None = None) -> Iterator[Observation]:
@@ -99,17 +107,15 @@ def expectations(recording: Recording, used: collections.Counter[Intended] | Non
             past.default_memory = changed[1] + "M"
         past.now = {field: value for fields in observation.values() for field, value in fields.items()}
         expected = {view: dict(fields) for view, fields in observation.items()}
-        for entry in INTENDED:
-            pattern = re.compile(entry.fields)
-            for fields in expected.values():
-                for field in list(filter(pattern.fullmatch, fields)):
-                    if (value := entry.required(past, field, fields[field])) != fields[field]:
-                        if used is not None:
-                            used[entry] += 1
-                        if value is None:
-                            del fields[field]
-                        else:
-                            fields[field] = value
+        for fields in expected.values():
+            for field in list(fields):
+                for entry in entries_for(field):
+                    if (value := entry.required(past, field, fields[field])) != fields[field] and used is not None:
+                        used[entry] += 1
+                    if value is None:
+                        del fields[field]
+                        break
+                    fields[field] = value
         latest |= expected
         past.before = {field: value for fields in latest.values() for field, value in fields.items()}
         yield expected

@@ -36,5 +36,7 @@ def calls_by_node(fields: Fields) -> Fields:
 
 
 def normalized(fields: Fields) -> Fields:
-    others = {field: value for field, value in fields.items() if not EVENT.match(field) and not POWER_CALL.match(field)}
-    return others | joined_events(fields) | calls_by_node(fields)
+    events = {field: value for field, value in fields.items() if field.startswith("event/n")}
+    calls = {field: value for field, value in fields.items() if field.startswith("program/") and POWER_CALL.match(field)}
+    others = {field: value for field, value in fields.items() if field not in events and field not in calls}
+    return others | joined_events(events) | calls_by_node(calls)

@@ -96,7 +96,7 @@ class SlurmPlayer(Player):
         before, deadline = self.state, time.monotonic() + CLEANUP_TIMEOUT
         self.state = views.controller(self.site)
         while is_in_transit(self.state) and time.monotonic() < deadline:
-            time.sleep(0.2)
+            time.sleep(0.15)
             self.state = views.controller(self.site)
         return self.state != before
 
@@ -139,7 +139,7 @@ class SlurmPlayer(Player):
         return stop
 
     def wait_for_records(self) -> None:
-        wait_for(lambda: "DBD Agent queue size: 0" in self.site.try_run("sdiag").stdout
+        wait_for(lambda: "DBD Agent queue size: 0" in self.site.ask("sdiag")
                  or self.move_to(min(self.clock.now + 2, self.step_end + 25)), 120, "the delivery of records")
 
     def play(self, step: str) -> Observation:
@@ -151,7 +151,7 @@ class SlurmPlayer(Player):
         if changed & {"job", "step", "node", "reservation"}:
             self.wait_for_records()
         if "usage" in further:
-            self.site.try_run("sacctmgr", "-i", "roll", timeout=300)  # waits for the rollup that the hour has started
+            self.site.ask("sacctmgr", "-i", "roll")  # waits for the rollup that the hour has started
         observation |= {"controller": self.state} | {view: VIEWS[view](self.site) for view in further}
         self.latest |= observation
         return observation

@@ -41,6 +41,7 @@ SREPORT = {
     "utilization": (1, "cluster utilization"),
     "used": (2, "cluster AccountUtilizationByUser format=Accounts,Login,Used"),
 }
+JOB_ID = re.compile(r"77(?<![\d.]77)\d{4}(?!\d)")
 JSON_QUERIES = {"jobs": "name", "nodes": "name", "partitions": "name", "reservations": "name"}
 UNSTEADY_JSON = re.compile(
     r"(array_)?job_id|step_id\..*|array_task_.*|last_sched_evaluation|allocating_node|submit_line|scheduled_nodes|"
@@ -55,7 +56,7 @@ def masked(site: HistorySite, text: str, job: str = "j9999") -> str:
         return max((each for each in names if int(each[1:]) <= int(job[1:])), key=names.index,
                    default=names[-1])
 
-    return re.sub(r"77(?<![\d.]77)\d{4}(?!\d)", name, text.replace(site.folder, "/SITE"))
+    return JOB_ID.sub(name, text.replace(site.folder, "/SITE"))
 
 
 def tasks(name: str, indices: str) -> list[str]:
@@ -81,9 +82,8 @@ def rows(fields: Fields, kind: str, key: str = "", *values: str) -> list[str]:
 
 def answers(site: HistorySite, program: str, option: str, queries: list[str]) -> list[str]:
     """One process answers all queries. It echoes each after its prompt."""
-    done = site.try_run(program, *option.split(), stdin="\n".join([*queries, "exit\n"]), timeout=300,
-                        env={"COLUMNS": "10000"})  # without a terminal type, readline cuts off a long echo
-    parts = re.split(rf"^{program}: (?:show|cluster|exit).*\n?", done.stdout, flags=re.M)[1:]
+    text = site.ask(program, *option.split(), stdin="\n".join([*queries, "exit"]))
+    parts = re.split(rf"^{program}: (?:show|cluster|exit).*\n?", text, flags=re.M)[1:]
     return (parts + [""] * len(queries))[:len(queries)]
 
 
@@ -135,7 +135,8 @@ def scripts(site: HistorySite) -> Fields:
                 out[f"signals/{name}{f'#{number}' * (number > 1)}/"] = " ".join(run.signals)
         if name in alive:
             job = re.split("[_.]", name)[0]
-            out |= row("script", name, {key: masked(site, value, job) for key, value in reported[-1].variables.items()})
+            out |= row("script", name, {key: masked(site, value, job)
+                                        for key, value in reported[-1].variables.items()})
             out[f"script/{name}/process"] = process_state(reported[-1])
     return out
 
@@ -174,7 +175,7 @@ def controller(site: HistorySite) -> Fields:
 def job_records(site: HistorySite) -> Fields:
     out: Fields = {}
     seen: collections.Counter[str] = collections.Counter()
-    text = site.try_run("sacct", "-aDP", "-S2030-01-01", "-E2031-01-01", "-o" + SACCT, timeout=300).stdout
+    text = site.ask("sacct", "-aDP", "-S2030-01-01", "-E2031-01-01", "-o" + SACCT)
     records: list[list[Fields]] = []  # of a job, and of its steps
     for values in table_rows(text):
         if "." not in values["JobID"]:
@@ -200,9 +201,8 @@ def database(site: HistorySite) -> Fields:
 
 
 def usage(site: HistorySite) -> Fields:
-    shares = site.try_run("sshare", "-aP", "-oAccount,User,RawShares,NormShares,RawUsage", timeout=300)
-    out = table("sshare", 2, shares.stdout)
-    for _, name, values in cached_limits(site.try_run("scontrol", "show", "assoc_mgr", "flags=qos").stdout):
+    out = table("sshare", 2, site.ask("sshare", "-aP", "-oAccount,User,RawShares,NormShares,RawUsage"))
+    for _, name, values in cached_limits(site.ask("scontrol", "show", "assoc_mgr", "flags=qos")):
         out |= row("qos-usage", name, {"UsageRaw": values["UsageRaw"].partition(".")[0]})
     period = f" start={site.time_text(START)} end={site.time_text(site.clock.now // HOUR * HOUR)}"
     texts = answers(site, "sreport", "-P -tseconds", [query + period for _, query in SREPORT.values()])
@@ -214,7 +214,7 @@ def usage(site: HistorySite) -> Fields:
 def json_documents(site: HistorySite) -> Fields:
     out: Fields = {}
     for kind, key in JSON_QUERIES.items():
-        text = site.try_run("scontrol", "-a", "--json", "show", kind, timeout=300).stdout
+        text = site.ask("scontrol", "-a", "--json", "show", kind)
         for each in json.loads(text or "{}").get(kind, []):
             values = flattened(each)
             names = [values[key]]
