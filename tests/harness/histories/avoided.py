@@ -57,6 +57,12 @@ def is_one_of_pending_tasks(draw: Draw, step: Step) -> bool:
     return step[1] + step[2] in tasks and len(tasks) > 1
 
 
+def is_purged_or_rejected(draw: Draw, step: Step) -> bool:
+    return not any(re.fullmatch(step[1] + (step[2] or r"(_\d+)?"), job) and
+                   (draw.state[f"job/{job}/JobState"] != "FAILED" or f"job/{job}/BatchHost" in draw.state)
+                   for job in draw.rows("job"))
+
+
 def has_subaccounts(draw: Draw, step: Step) -> bool:
     return step[1] in values(draw, "association", "ParentName")
 
@@ -85,8 +91,12 @@ AVOIDED = (
             lambda draw, step: pending(draw, "ReqNodeList", "n")),
     Avoided("Slurm can skip a job that names an unavailable node and needs more", "sbatch .*-N[23].* -w "),
     Avoided("Slurm evaluates the dependencies of a held job at its release", "sbatch .* -d .* -H"),
-    Avoided("Slurm takes `aftercorr` on a purged job for satisfied", r"aftercorr:\{(j\d+)",
-            lambda draw, step: not any(job.partition("_")[0] == step[1] for job in draw.rows("job"))),
+    Avoided("Slurm takes `aftercorr` on a purged job for satisfied", r"aftercorr:\{(j\d+)\}(_\d+)?",
+            is_purged_or_rejected),
+    Avoided("in Slurm, `after` waits for an array whose pending tasks were cancelled", r"after:\{(j\d+)",
+            lambda draw, step: any(job.startswith(step[1] + "_") for job in draw.rows("job", "JobState", "CANCELLED"))),
+    Avoided("in Slurm, a failed dependency stays so when its target is requeued", r"scontrol requeue\w* \{(j\d+)",
+            lambda draw, step: pending(draw, "Dependency", rf".*:{step[1]}(_[\d*]+)?\(failed")),
     Avoided("Slurm starts tasks out of order after one was updated or cancelled",
             r"(?:scancel |hold |release |update job=)\{(j\d+)\}(_\d+)", is_one_of_pending_tasks),
     Avoided("Slurm lets users suspend their own jobs", r"^(\w+): scontrol (?:suspend|resume) \{(j\d+)",
@@ -112,12 +122,18 @@ AVOIDED = (
 
     Avoided("Slurm forgets power states and reboots", f"{RESTART}|{RECONFIGURE}",
             lambda draw, step: draw.rows("node", "State", "POWER", "REBOOT")),
+    Avoided("in Slurm, `undrain` of a down node cancels `ResumeAfter`", "state=undrain",
+            lambda draw, step: set(draw.rows("node", "ResumeAfterTime", "T")) - set(draw.rows("node", "State", "DRAIN"))),
     Avoided("a reboot without `asap` races with pending jobs", r"scontrol reboot (?!asap).*n\[?(\d(-\d)?)",
             has_busy_node),
 
     Avoided("Slurm holds a job whose user loses access to its reservation", r"reservation=(\w+) users",
             lambda draw, step: pending(draw, "Reservation", step[1])),
     Avoided("Slurm keeps the nodes of a `MAGNETIC` reservation idle before it begins", r"start=\{\+.*magnetic"),
+    Avoided("Slurm's backfill can shorten a job with `--time-min` although other nodes are free for longer",
+            "--time-min", lambda draw, step: set(values(draw, "reservation", "Nodes")) - {"n[1-3]"}),
+    Avoided("Slurm's backfill can shorten a job with `--time-min` although other nodes are free for longer",
+            "create reservation(?!.*nodes=ALL)", lambda draw, step: pending(draw, "TimeMin", r"\d")),
     Avoided("Slurm counts the days of a reservation from the end of an occurrence",
             r"start=(?:\{(.\d+)\}|now) end=\{(.\d+)\}.*week(day|end)", ends_after_midnight),
     Avoided("the sides make up missed occurrences at different speeds", r"(?:wait|outage) (\d+)",

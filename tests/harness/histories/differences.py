@@ -18,7 +18,7 @@ AGED_PRIORITY, AGE_MARGIN, AGE_WEIGHT = 10000, 4, 1440
 NO_RESOURCES = re.compile("Resources|Priority|ReqNodeNotAvail|Nodes.required")
 # Slurm sets these during scheduling passes, or loses them at a restart. test_generated.py compares most of them.
 NOT_COMPARED = re.compile(r"job/[^/]*/(NumTasks|NumNodes|NumCPUs)|node/[^/]*/BootTime|"
-                          r"reservation/[^/]*/Duration|"
+                          r"reservation/[^/]*/Duration|script/[^/]*/SLURM_NODE_ALIASES|"
                           r"json-jobs/[^/]*/(accrue_time|flags\..*|tasks|node_count|max_nodes|cpus)|"
                           r"json-nodes/[^/]*/boot_time")
 # After a difference in one of these, the sides go separate ways.

@@ -73,6 +73,8 @@ class Generator(Draw):
         yield "slurm.conf PreemptMode=" + preemption.mode
         if preemption.sends_user_signal:
             yield "slurm.conf PreemptParameters=send_user_signal,suspend_grace_time=0"
+        if preemption.mode.startswith("SUSPEND"):  # within one partition, Slurm lets the jobs take turns instead
+            self.urgent = "-p urgent"
         if self.urgent.startswith("-p"):
             yield "slurm.conf PreemptType=preempt/partition_prio"
             yield f"slurm.conf PartitionName=DEFAULT GraceTime={preemption.grace_time}"
@@ -85,22 +87,22 @@ class Generator(Draw):
     def settings(self) -> Iterator[str]:
         conditions = [scene.condition for scene in self.scenes]
         has_limit = any(isinstance(each, Limit) for each in conditions)
-        lines = ["Licenses=solver:2", "AccountingStoreFlags=job_comment", "AccountingStorageEnforce="
-                 + self.pick("limits,qos", "limits,qos", "limits,qos,safe", *["associations"] * (not has_limit))]
+        enforced = self.pick("limits,qos", "limits,qos", "limits,qos,safe", *["associations"] * (not has_limit))
+        lines = ["Licenses=solver:2", "AccountingStoreFlags=job_comment", "AccountingStorageEnforce=" + enforced]
         yield from ("sacctmgr " + line for line in SETUP)
         if any(isinstance(each, Change) and "account=bio" in each.command for each in conditions):
             yield from ("sacctmgr add account bio", f"sacctmgr add user {','.join(USERS)} account=bio")
         preemptions = [each for each in conditions if isinstance(each, Preemption)]
         if preemptions or self.has("preemption"):
             yield from self.preemption_settings(self.random.choice(preemptions or PREEMPTIONS))
-        if self.chance(0.6):
+        if self.chance(0.6) and "limits" in enforced:  # without limits, Slurm lets held jobs age
             lines += AGE_PRIORITY
         if self.has("backfill"):
             lines.append("SchedulerType=sched/backfill")
         if self.has("power"):
             lines += ["SuspendProgram={work}/scripts/suspend", "ResumeProgram={work}/scripts/resume",
                       "ResumeFailProgram={work}/scripts/resume-failed", "SuspendTimeout=10",
-                      "SuspendTime=31536000",
+                      "SuspendTime=31536000", "SuspendRate=0", "ResumeRate=0",
                       "SlurmctldParameters=power_save_interval=1,power_save_min_interval=0"]
         if self.has("power") or self.has("reboots"):
             lines.append("ResumeTimeout=1800")
@@ -314,7 +316,7 @@ class Generator(Draw):
         partition = self.name(self.rows("partition"))
         yield "root: scontrol " + self.pick(*[f"update partition={partition} {setting}"] * 6,
                                             "delete partition=" + partition,
-                                            f"create partition=extra nodes={self.nodes()}")
+                                            f"create partition=extra nodes={self.nodes()} priorityjobfactor=1")
 
     # Accounting.
 

@@ -49,6 +49,20 @@ def unset_while_pending(past: Past, field: str, value: str) -> str:
     return "(null)" if past.now[row_of(field) + "JobState"] == "PENDING" else value
 
 
+def unset_unless_started(past: Past, field: str, value: str) -> str:
+    kind, job, key = field.split("/")
+    nodes = past.now[f"{kind}/{job}/" + ("nodes" if kind == "json-jobs" else "NodeList")]
+    unset = "(null)" if kind == "job" else "unset" if key == "billable_tres" else ""
+    return unset if nodes in ("", "(null)", "None assigned") else value
+
+
+def without_mail_of_requeued_run(past: Past, field: str, value: str) -> str | None:
+    job = re.search(r"Name=(j\d+)", field)[1]
+    if field not in past.before and past.now.get(f"job/{job}/JobState") != "PREEMPTED":
+        return None
+    return value
+
+
 def unset_if_empty(past: Past, field: str, value: str) -> str:
     return value or "(null)"
 
@@ -84,6 +98,11 @@ INTENDED = (
              "shows `Reservation` until it begins", "job/[^/]*/(Reason|EligibleTime)", exceeds_max_time),
     Intended("shows no `AllocTRES` for a pending job", "can show those of the run that lost a node",
              "job/[^/]*/AllocTRES", unset_while_pending),
+    Intended("shows no allocated TRES for a job that was requeued, and has not started again", "can show those of the "
+             "last run", "(job|sacct)/[^/]*/AllocTRES|json-jobs/[^/]*/(tres_alloc_str|billable_tres)",
+             unset_unless_started),
+    Intended("sends only the `REQUEUE` mail for a run that is preempted and requeued", "also sends `END`",
+             "program/mail Slurm Job_id.*PREEMPTED.*", without_mail_of_requeued_run),
     Intended("shows `(null)` for any job without a QOS", "shows an empty string if the requested one never existed",
              "job/[^/]*/QOS", unset_if_empty),
     *NODES,
@@ -98,7 +117,7 @@ def entries_for(field: str) -> list[Intended]:
 
 def expectations(recording: Recording, used: collections.Counter[Intended] | None = None) -> Iterator[Observation]:
     """`used` counts the fields that each entry has changed."""
-    past = Past()
+    past = Past(recording.history.settings)
     latest: Observation = {}
     for past.step, observation in zip(recording.history.steps, recording.observations):
         if " sbatch " in past.step and observation["client"]["client//exit"] != "0":

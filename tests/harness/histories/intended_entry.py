@@ -9,7 +9,8 @@ from harness.histories.views import Fields
 class Past:
     """What an entry may know of the history so far. `before` holds the expected fields before this step."""
 
-    def __init__(self) -> None:
+    def __init__(self, settings: tuple[str, ...]) -> None:
+        self.settings = "\n".join(settings)
         self.step = ""
         self.before: Fields = {}
         self.now: Fields = {}

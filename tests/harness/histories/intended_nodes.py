@@ -3,6 +3,7 @@
 import re
 
 from harness.histories.intended_entry import Intended, Past
+from harness.histories.views import rows
 
 
 def only_while_out_of_service(past: Past, field: str, value: str) -> str | None:
@@ -17,7 +18,22 @@ def set_by_root(past: Past, field: str, value: str) -> str:
     return value.replace("POWER_DOWN_ASAP [4294967294@", "POWER_DOWN_ASAP [root@")
 
 
+def planned_for_preemptor(past: Past, field: str, value: str) -> str:
+    """Only where the preempting job needs all nodes, and so the choice is known."""
+    def has(job: str, key: str, pattern: str) -> bool:
+        return bool(re.match(pattern, past.now.get(f"job/{job}/{key}", "")))
+
+    jobs = rows(past.now, "job")
+    is_grace_time = any(has(job, "JobState", "RUNNING") and has(job, "PreemptTime", r"\d") for job in jobs)
+    waits = any(has(job, "JobState", "PENDING") and has(job, "ReqTRES", "cpu=12|.*node=3")
+                and (has(job, "QOS", "urgent") or has(job, "Partition", "urgent")) for job in jobs)
+    is_builtin = "sched/backfill" not in past.settings
+    return value + "+PLANNED" if is_builtin and is_grace_time and waits and value in ("IDLE", "MIXED") else value
+
+
 NODES = (
+    Intended("shows the nodes as `PLANNED` on which a job waits for those that it has preempted", "plans nodes only "
+             "with backfill", "node/[^/]*/State", planned_for_preemptor),
     Intended("clears a node's reason when a power-down ends its drain", "shows it until the node is powered up",
              "node/[^/]*/Reason|json-nodes/[^/]*/reason(_changed_at|_set_by_user)?", only_while_out_of_service),
     Intended("shows who requested `POWER_DOWN_ASAP`", "shows an invalid UID", "node/[^/]*/Reason", set_by_root),

@@ -4,21 +4,54 @@ import re
 
 from harness.histories.intended_entry import Intended, Past, row_of
 
+NICE = 5000  # the most that the generator gives
+
 
 def accrues_once_eligible(past: Past, field: str, value: str) -> str:
     row = row_of(field)
-    has_started = past.now[row + "NodeList"] not in ("", "(null)") and past.now[row + "JobState"] != "PENDING"
-    is_new_task = "_" in row and past.now[row + "EligibleTime"] == past.now[row + "SubmitTime"]
-    return past.now[row + "EligibleTime"] if value == "Unknown" and (has_started or is_new_task) else value
+    is_kept_back = past.now[row + "Priority"] == "0" or past.now[row + "Dependency"] != "(null)"
+    return past.now[row + "EligibleTime"] if value == "Unknown" and not is_kept_back else value
+
+
+def qos_priority(past: Past, name: str) -> int:
+    found = re.search(rf"add qos {name} priority=(\d+)", past.settings)
+    return int(found[1]) if found else 0
+
+
+def by_priority(past: Past, field: str, value: str) -> str:
+    return ",".join(sorted(value.split(","), key=lambda name: -qos_priority(past, name)))
+
+
+def of_highest_qos(past: Past, field: str, value: str) -> str:
+    weight, names = re.search(r"PriorityWeightQOS=(\d+)", past.settings), past.now[row_of(field) + "QOS"]
+    if not weight or "," not in names or value == "0":
+        return value
+    highest = max(map(int, re.findall(r"add qos \w+ priority=(\d+)", past.settings)))
+    points = int(weight[1]) * max(qos_priority(past, name) for name in names.split(",")) // highest
+    return value if int(value) >= points - NICE else str(int(value) + points)
 
 
 def warning_first(past: Past, field: str, value: str) -> str:
     return re.sub(r"^TERM (USR\d)( TERM)?$", r"\1 TERM", value)
 
 
+def end_of_granted_limit(past: Past, field: str, value: str) -> str:
+    job = "job/" + field.split("/")[1] + "/"
+    if past.now.get(job + "TimeMin", "N/A") == "N/A":
+        return value
+    start = row_of(field) + "SLURM_JOB_START_TIME"
+    return past.before[field] if past.before.get(start) == past.now[start] else past.now[job + "EndTime"]
+
+
 RUNS = (
-    Intended("sets `AccrueTime` as soon as a job is eligible", "leaves it unset if the job starts before the next "
-             "periodic pass", "job/[^/]*/AccrueTime", accrues_once_eligible),
+    Intended("tells a job with `--time-min` the end of the limit that it got", "sets `SLURM_JOB_END_TIME` by the "
+             "minimum if backfill starts the job", "script/[^/]*/SLURM_JOB_END_TIME", end_of_granted_limit),
+    Intended("shows `AccrueTime` as soon as it is known", "leaves it unset until that time has come, and a "
+             "scheduling pass has found the job pending", "job/[^/]*/AccrueTime", accrues_once_eligible),
+    Intended("shows a pending job's QOS in the order in which it tries them", "shows them as requested",
+             "job/[^/]*/QOS|json-jobs/[^/]*/qos", by_priority),
+    Intended("shows the priority that a pending job has in the highest of its QOS", "shows that in the last one tried",
+             "job/[^/]*/Priority", of_highest_qos),
     Intended("delivers the `--signal` of a preempted job before SIGTERM", "sends both at once if there is no grace "
              "time, so SIGTERM can arrive first", "signals/.*", warning_first),
 )

@@ -41,3 +41,7 @@ def process_state(run: Run) -> str:
         if "TERM" not in run.signals:
             return "waiting"
     return "ending"
+
+
+def is_any_ending(site: HistorySite) -> bool:
+    return any(process_state(runs(site, name)[-1]) == "ending" for name in site.live_scripts())

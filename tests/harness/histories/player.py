@@ -13,6 +13,7 @@ from harness.histories.differences import MARGIN_SECONDS, Difference, difference
 from harness.histories.history import HOUR, STEP_SECONDS, History
 from harness.histories.history_site import HistorySite, Shared
 from harness.histories.intended import expectations
+from harness.histories.job_reports import is_any_ending
 from harness.histories.recording import Observation, Recording
 from harness.histories.views import VIEWS, Fields, rows
 
@@ -166,8 +167,11 @@ class FlurmPlayer(Player):
     def catch_up(self, has_leapt: bool) -> None:
         for _ in range(ROUNDS if has_leapt else 0):
             self.move_to(self.clock.now + ROUND_SECONDS)
-        for _ in range(2):
+        calm_rounds = 0
+        while calm_rounds < 2:
             self.site.wait_until_idle(*self.site.names)
+            calm_rounds = 0 if is_any_ending(self.site) else calm_rounds + 1
+            wait_for(lambda: not is_any_ending(self.site), CLEANUP_TIMEOUT, "the end of the scripts")
             self.move_to(self.clock.now)
 
     def next_stop(self) -> int | None:
