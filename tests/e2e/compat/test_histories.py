@@ -69,8 +69,8 @@ class Harness(unittest.TestCase):
         for cycle in (0, 7):
             hands = [scenes_of(cycle * SEEDS_PER_CYCLE + number) for number in range(SEEDS_PER_CYCLE)]
             scenes = list(itertools.chain(*hands))
-            self.assertCountEqual([(scene.condition, option) for scene in scenes for job in scene.jobs for option in job],
-                                  itertools.product(CONDITIONS, OPTIONS))
+            pairs = [(scene.condition, option) for scene in scenes for job in scene.jobs for option in job]
+            self.assertCountEqual(pairs, itertools.product(CONDITIONS, OPTIONS))
             for hand in hands:
                 self.assertLessEqual(sum(isinstance(scene.condition, Preemption) for scene in hand), 1)
             for job in (job for scene in scenes for job in scene.jobs):

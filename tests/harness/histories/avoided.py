@@ -122,8 +122,8 @@ AVOIDED = (
 
     Avoided("Slurm forgets power states and reboots", f"{RESTART}|{RECONFIGURE}",
             lambda draw, step: draw.rows("node", "State", "POWER", "REBOOT")),
-    Avoided("in Slurm, `undrain` of a down node cancels `ResumeAfter`", "state=undrain",
-            lambda draw, step: set(draw.rows("node", "ResumeAfterTime", "T")) - set(draw.rows("node", "State", "DRAIN"))),
+    Avoided("in Slurm, `undrain` of a down node cancels `ResumeAfter`", "state=undrain", lambda draw, step:
+            set(draw.rows("node", "ResumeAfterTime", "T")) - set(draw.rows("node", "State", "DRAIN"))),
     Avoided("a reboot without `asap` races with pending jobs", r"scontrol reboot (?!asap).*n\[?(\d(-\d)?)",
             has_busy_node),
 

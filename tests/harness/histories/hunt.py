@@ -29,6 +29,13 @@ def record_seed(shared: Shared, release: str, seed: int) -> Recording:
     return record(shared, release, generator.history, lambda player: generator.steps(lambda: player.latest))
 
 
+def read_history(path: pathlib.Path) -> tuple[str, History]:
+    """The name and the history in a text file, or in a recording such as 26.05-holds.json.xz."""
+    if path.suffix == ".xz":
+        return path.name.partition("-")[2].removesuffix(".json.xz"), Recording.load(path).history
+    return path.stem, History.parse(path.read_text())
+
+
 def report(history: History, findings: list[Finding]) -> str:
     """The history up to the last difference, in the form that --file reads."""
     lines, by_step = list(history.settings), dict(findings)
@@ -89,7 +96,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--release", choices=("24.11", "26.05"), default="26.05")
     parser.add_argument("--seeds", type=numbers, default="1", metavar="LIST", help="such as 3,10-19")
-    parser.add_argument("--file", type=pathlib.Path, nargs="+", default=[], help="histories to run instead of seeds")
+    parser.add_argument("--file", type=pathlib.Path, nargs="+", default=[], help="histories or recordings to run")
     parser.add_argument("--parallel", type=int, default=8, help="histories that run at the same time")
     parser.add_argument("--shrink", type=int, default=0, metavar="TRIALS", help="reduce the last difference of each")
     parser.add_argument("--ignore", default="", metavar="REGEX", help="kinds of differences, such as job/Reason")
@@ -97,8 +104,7 @@ def main() -> int:
     parser.add_argument("--keep", type=pathlib.Path, metavar="DIR", help="save recordings up to their first difference")
     parser.add_argument("--only-slurm", action="store_true", help="record, and do not compare")
     options = parser.parse_args()
-    sources = ({path.stem: History.parse(path.read_text()) for path in options.file}
-               or {f"seed {seed}": seed for seed in options.seeds})
+    sources = dict(map(read_history, options.file)) or {f"seed {seed}": seed for seed in options.seeds}
     with Shared() as shared, ThreadPoolExecutor(options.parallel) as pool:
         verdicts = collections.Counter(pool.map(Hunt(shared, options).run, sources, sources.values()))
     print(", ".join(f"{count} {verdict}" for verdict, count in sorted(verdicts.items())))

@@ -37,6 +37,6 @@ def calls_by_node(fields: Fields) -> Fields:
 
 def normalized(fields: Fields) -> Fields:
     events = {field: value for field, value in fields.items() if field.startswith("event/n")}
-    calls = {field: value for field, value in fields.items() if field.startswith("program/") and POWER_CALL.match(field)}
+    calls = {field: value for field, value in fields.items() if POWER_CALL.match(field)}
     others = {field: value for field, value in fields.items() if field not in events and field not in calls}
     return others | joined_events(events) | calls_by_node(calls)
