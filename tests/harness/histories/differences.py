@@ -85,6 +85,8 @@ def differences(expected: Fields, seen: Fields, jobs: int) -> list[Difference]:
             return not agree(row + "Used", expected.get(row + "Used", "0"), seen.get(row + "Used", "0"), jobs)
         if has_same_age(expected, seen, field):
             return False
+        if field.endswith("/state_description") and NO_RESOURCES.match(expected.get(row + "state_reason", "")):
+            return False
         if field == "client//errors":  # only explains an exit code
             return expected.get("client//exit") != seen.get("client//exit")
         return field == row or (row in expected and row in seen and not NOT_COMPARED.fullmatch(field))

@@ -1,8 +1,9 @@
-"""The intended differences in a job's age, signals and variables; see intended.py."""
+"""The intended differences in a job's age, signals, variables and later runs; see intended.py."""
 
 import re
 
 from harness.histories.intended_entry import Intended, Past, row_of
+from harness.histories.views import rows
 
 NICE = 5000  # the most that the generator gives
 
@@ -43,7 +44,27 @@ def end_of_granted_limit(past: Past, field: str, value: str) -> str:
     return past.before[field] if past.before.get(start) == past.now[start] else past.now[job + "EndTime"]
 
 
+def of_own_steps(past: Past, field: str, value: str) -> str:
+    record = field.split("/")[1]
+    job, _, number = record.partition("#")
+    if f"sacct/{job}#{int(number or 1) + 1}/" not in past.now or value == "0:0":
+        return value
+    codes = [past.now[f"sacct-step/{step}/ExitCode"] for step in rows(past.now, "sacct-step")
+             if re.fullmatch(record + r"\.\d+", step)]
+    return max(filter(None, codes), key=lambda code: list(map(int, code.split(":"))), default="0:0")
+
+
+def billed_for_its_cpus(past: Past, field: str, value: str) -> str:
+    """Histories have no billing weights."""
+    cpus = re.search(r"cpu=(\d+)", value)
+    return re.sub(r"billing=\d+", "billing=" + cpus[1], value) if cpus else value
+
+
 RUNS = (
+    Intended("derives `DerivedExitCode` from the steps of the same run", "also counts those before a requeue",
+             "sacct/[^/]*/DerivedExitCode", of_own_steps),
+    Intended("bills each run of a job for its own allocation", "keeps the `billing` of the run before a requeue",
+             "(job|sacct)/[^/]*/AllocTRES", billed_for_its_cpus),
     Intended("tells a job with `--time-min` the end of the limit that it got", "sets `SLURM_JOB_END_TIME` by the "
              "minimum if backfill starts the job", "script/[^/]*/SLURM_JOB_END_TIME", end_of_granted_limit),
     Intended("shows `AccrueTime` as soon as it is known", "leaves it unset until that time has come, and a "
