@@ -83,7 +83,42 @@ def ends_after_midnight(draw: Draw, step: Step) -> bool:
     return int(step[2]) - int(step[1] or 0) > 240
 
 
+def has_setting(text: str) -> Callable[[Draw, Step], bool]:
+    return lambda draw, step: text in draw.settings_text
+
+
+def would_share_cores(draw: Draw, step: Step) -> bool:
+    """The default partition is taken to be `main`."""
+    uses_others = re.search("-p (?!urgent)|partition=", step.string) or any(
+        has_jobs_in(draw, name) for name in ("short", "side", "extra"))
+    return "GANG" in draw.settings_text and bool(uses_others)
+
+
+def has_running_array(draw: Draw, step: Step) -> bool:
+    arrays = [job.partition("_")[0] for job in draw.rows("job", "JobState", "RUNNING") if "_" in job]
+    return len(set(arrays)) < len(arrays)
+
+
+# These also apply to the options of jobs in scenes.
+OF_OPTIONS = (
+    Avoided("in Slurm, throttled tasks do not age if the first ones start at once", r"-a \S+%|arraytaskthrottle",
+            has_setting("PriorityWeightAge")),
+    Avoided("Slurm queues a job with the priority of its last QOS", r"-q (high,|\S+,high)",
+            has_setting("PriorityWeightQOS")),
+)
 AVOIDED = (
+    *OF_OPTIONS,
+    Avoided("with `GANG`, Slurm lets partitions of one tier use the same cores",
+            "sbatch|update job.* partition=|default=yes", would_share_cores),
+    Avoided("in Slurm, a job that waits for a grace time keeps later ones from preempting", "sbatch.* urgent",
+            lambda draw, step: {*draw.rows("job", "PreemptTime", "T")} & {*draw.rows("job", "JobState", "RUNNING")}),
+    Avoided("Slurm chooses another of the tasks that are equally good to preempt", "sbatch.* urgent",
+            has_running_array),
+    Avoided("Slurm keeps the partition that it tried last for a job", r"delete partition=(\w+)",
+            lambda draw, step: pending(draw, "Partition", f"{step[1]},|.*,{step[1]}")),
+    Avoided("Slurm does not shorten a job with a deadline to `MaxTime`", "--time-min.*--deadline"),
+    Avoided("a `REPLACE` reservation moves between busy nodes at each check", r"nodecnt.*replace\b",
+            lambda draw, step: not draw.rows("node", "State", "IDLE")),
     Avoided("Slurm accepts a job that no node could ever run, if something else keeps it pending",
             r"sbatch .*(-N4|-c5|--mem=99G|-p .*-w )", is_restricted),
     Avoided("Slurm keeps the nodes idle that a job names while it waits for a limit", "sbatch .* -w ", has_limits),
@@ -141,5 +176,5 @@ AVOIDED = (
 )
 
 
-def is_avoided(draw: Draw, step: str) -> bool:
-    return any((found := re.search(each.pattern, step)) and each.when(draw, found) for each in AVOIDED)
+def is_avoided(draw: Draw, step: str, entries: tuple[Avoided, ...] = AVOIDED) -> bool:
+    return any((found := re.search(each.pattern, step)) and each.when(draw, found) for each in entries)

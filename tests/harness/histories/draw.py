@@ -20,6 +20,7 @@ class Draw:
 
     def __init__(self, seed: int) -> None:
         self.random = random.Random(seed)
+        self.settings_text = ""
         self.state: Fields = {}
         self.configured: Fields = {}
         self.submitted: list[str] = []

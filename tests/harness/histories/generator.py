@@ -65,6 +65,7 @@ class Generator(Draw):
         self.urgent = self.pick("-p urgent", "-q urgent")
         self.reservations = 0
         self.history = History(tuple(self.settings()))
+        self.settings_text = str(self.history)
 
     def has(self, theme: str, share: float = 1) -> bool:
         return theme in self.themes and self.chance(share)

@@ -27,7 +27,8 @@ class Preemption(typing.NamedTuple):
 
 
 class Change(typing.NamedTuple):
-    """Applies to jobs in `state`, and `undo` follows an hour later. JOBS stands for their IDs."""
+    """Applies to jobs in `state`, or to those submitted as HELD, and `undo` follows an hour later.
+    JOBS stands for their IDs."""
 
     state: str
     command: str
@@ -53,12 +54,14 @@ def update(setting: str, undo: str = "", state: str = "PENDING") -> Change:
     return Change(state, "scontrol update job=JOBS " + setting, undo and "scontrol update job=JOBS " + undo)
 
 
+STEP_SIGNAL = Option("signal", ("--signal=USR1@3600", "--signal=USR2@3600"))
+TASKS = Option("size", ("-n2", "-n3", "-n6"))
 OPTIONS = (
-    Option("signal", ("--signal=USR1@3600", "--signal=USR2@3600")),
+    STEP_SIGNAL,
     Option("signal", ("--signal=B:USR1@3600", "--signal=B:USR2@3600")),
     Option("partition", tuple("-p " + each for each in lists("main", "short", "side"))),
     Option("qos", tuple("-q " + each for each in lists("normal", "low", "high") if "normal" in each)),
-    Option("size", ("-n2", "-n3", "-n6")),
+    TASKS,
     Option("size", ("-N2", "-N2 -n3")),
     Option("size", ("-N1-2", "-N1-3", "-N2-3")),
     Option("nodes", ("-w n2", "-w n3", "-x n1")),
@@ -88,7 +91,7 @@ PREEMPTIONS = (*itertools.starmap(Preemption, itertools.product(("REQUEUE", "CAN
 CHANGES = (
     Change("PENDING", "scontrol hold JOBS", "scontrol release JOBS"),
     Change("PENDING", "scontrol uhold JOBS", "scontrol release JOBS"),
-    Change("PENDING", "scontrol delete partition=side"),
+    Change("HELD", "scontrol delete partition=side", "scontrol release JOBS"),
     update("dependency=afterany:FIRST", "dependency="), update("starttime={+330}", "starttime=now"),
     update("timelimit=90"), update("partition=side,main"), update("qos=high"), update("account=bio"),
     update("nice=2500"), update("numnodes=2-2"), update("excnodelist=n1", "excnodelist="), update("licenses=solver:1"),

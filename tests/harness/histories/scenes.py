@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator
 
+from harness.histories.avoided import OF_OPTIONS, is_avoided
 from harness.histories.draw import NODES, USERS, Draw, job_id
-from harness.histories.pairs import OPTIONS, Change, Limit, Option, Preemption, Scene
+from harness.histories.pairs import STEP_SIGNAL, TASKS, Change, Limit, Option, Preemption, Scene
 
 ACCOUNT_OF = {"daemon": "optics", "bin": "chem", "games": "chem"}
 
@@ -30,14 +31,15 @@ class Stage:
         return [job for job in self.draw.rows("job", "JobState", state) if job.partition("_")[0] in self.subjects]
 
     def words(self, options: list[Option]) -> list[str]:
-        return [self.draw.pick(*each.forms).replace("FIRST", job_id(self.first)) for each in options]
+        allowed = ([form for form in each.forms if not is_avoided(self.draw, form, OF_OPTIONS)] for each in options)
+        return [self.draw.pick(*forms).replace("FIRST", job_id(self.first)) for forms in allowed]
 
-    def submit(self, first_job: str) -> Iterator[str]:
+    def submit(self, first_job: str, *common: str, sizes: tuple[str, ...] = ("-c1", "-c2", "-n2")) -> Iterator[str]:
         yield self.draw.sbatch(self.user, first_job)
         self.first = self.draw.submitted[-1]
         for options in self.scene.jobs:
-            size = [] if any(each.subject == "size" for each in options) else [self.draw.pick("-c1", "-c2", "-n2")]
-            yield self.draw.sbatch(self.user, "-t 270", *size, *self.words(options))
+            size = [] if any(each.subject == "size" for each in options) else [self.draw.pick(*sizes)]
+            yield self.draw.sbatch(self.user, "-t 270", *size, *self.words(options), *common)
             self.subjects.append(self.draw.submitted[-1])
 
     def small_job(self) -> str:
@@ -54,14 +56,18 @@ class Stage:
         yield from self.submit(self.small_job())
         if self.jobs("PENDING"):
             yield from self.finish_first()
-        warned = [job for job, options in zip(self.subjects, self.scene.jobs) if OPTIONS[0] in options]
+        warned = [job for job, options in zip(self.subjects, self.scene.jobs) if STEP_SIGNAL in options]
         running = self.jobs("RUNNING")
         yield from map(self.draw.srun, [job for job in running if job.partition("_")[0] in warned] or running[:1])
 
     def under_limit(self, limit: Limit) -> Iterator[str]:
         command = "root: " + limit.command.replace("ACCOUNT", ACCOUNT_OF[self.user])
-        yield command + self.draw.pick(*limit.values)
-        yield from self.submit(self.small_job())
+        # While a limit leaves room for another node, Slurm spreads tasks over that and the counted ones.
+        counts_nodes = command.endswith("=node=")
+        has_tasks = any(TASKS in options for options in self.scene.jobs)
+        value = limit.values[0] if counts_nodes and has_tasks else self.draw.pick(*limit.values)
+        yield command + value
+        yield from self.submit(self.small_job(), sizes=("-c1", "-c2", *["-n2"] * (not counts_nodes or value == "1")))
         yield from self.finish_first()
         yield command + limit.lifted
 
@@ -82,9 +88,9 @@ class Stage:
             separator = " " if command.startswith("scancel") else ","
             return command if command.startswith("wait") else "root: " + command.replace("JOBS", separator.join(ids))
 
-        is_pending = change.state == "PENDING"
-        yield from self.submit("-t 1470 -N3 -c4") if is_pending else self.start_running()
-        jobs = self.jobs(change.state)
+        is_pending, hold = change.state != "RUNNING", ["-H"] * (change.state == "HELD")
+        yield from self.submit("-t 1470 -N3 -c4", *hold) if is_pending else self.start_running()
+        jobs = self.jobs("PENDING" if is_pending else "RUNNING")
         ids = list(map(job_id, dict.fromkeys(job.partition("_")[0] for job in jobs) if is_pending else jobs))
         if not ids:
             return
