@@ -16,6 +16,7 @@ class Past:
         self.now: Fields = {}
         self.rejected: set[str] = set()
         self.default_memory = ""
+        self.aging: set[tuple[str, str]] = set()  # jobs and their submit times
 
 
 class Intended(typing.NamedTuple):

@@ -2,7 +2,7 @@
 
 import re
 
-from harness.histories.intended_entry import Intended, Past
+from harness.histories.intended_entry import Intended, Past, row_of
 from harness.histories.views import rows
 
 
@@ -31,7 +31,14 @@ def planned_for_preemptor(past: Past, field: str, value: str) -> str:
     return value + "+PLANNED" if is_builtin and is_grace_time and waits and value in ("IDLE", "MIXED") else value
 
 
+def unknown_after_forced_power_up(past: Past, field: str, value: str) -> str:
+    is_lost = "power up force" in past.step and past.before.get(row_of(field) + "State") == "RUNNING"
+    return "" if value == "0:15" and (is_lost or past.before.get(field) == "") else value
+
+
 NODES = (
+    Intended("records the steps that a forced power-up ends like those of a failed node, without an exit code",
+             "records their signal", "sacct-step/[^/]*/ExitCode", unknown_after_forced_power_up),
     Intended("shows the nodes as `PLANNED` on which a job waits for those that it has preempted", "plans nodes only "
              "with backfill", "node/[^/]*/State", planned_for_preemptor),
     Intended("clears a node's reason when a power-down ends its drain", "shows it until the node is powered up",

@@ -8,10 +8,38 @@ from harness.histories.views import rows
 NICE = 5000  # the most that the generator gives
 
 
+def is_kept_back(past: Past, row: str) -> bool:
+    return past.now[row + "Priority"] == "0" or past.now[row + "Dependency"] != "(null)"
+
+
 def accrues_once_eligible(past: Past, field: str, value: str) -> str:
     row = row_of(field)
-    is_kept_back = past.now[row + "Priority"] == "0" or past.now[row + "Dependency"] != "(null)"
-    return past.now[row + "EligibleTime"] if value == "Unknown" and not is_kept_back else value
+    return past.now[row + "EligibleTime"] if value == "Unknown" and not is_kept_back(past, row) else value
+
+
+def restarts_without_limits(past: Past, field: str, value: str) -> str:
+    row = row_of(field)
+    if "AccountingStorageEnforce=limits" in past.settings:
+        return value
+    is_queued = past.now[row + "JobState"] in ("PENDING", "SPECIAL_EXIT", "REQUEUE_HOLD")
+    if past.now[row + "NodeList"] in ("", "(null)") and not is_queued:
+        return past.before.get(field, value)
+    if is_queued and is_kept_back(past, row):
+        return "Unknown"
+    return value if past.now[row + "EligibleTime"] == "Unknown" else past.now[row + "EligibleTime"]
+
+
+def ages_while_it_waits(past: Past, field: str, value: str) -> str:
+    row = row_of(field)
+    run = (row, past.now[row + "SubmitTime"])
+    if is_kept_back(past, row) and past.now[row + "JobState"] == "PENDING":
+        past.aging.discard(run)
+    elif past.now[row + "Reason"] in ("Reservation", "JobArrayTaskLimit") and past.now[row + "Restarts"] == "0":
+        past.aging.add(run)
+    if run not in past.aging:
+        return value
+    known = (each for each in (past.before.get(field), value) if each and each != "Unknown")
+    return next(known, run[1])
 
 
 def qos_priority(past: Past, name: str) -> int:
@@ -69,6 +97,10 @@ RUNS = (
              "minimum if backfill starts the job", "script/[^/]*/SLURM_JOB_END_TIME", end_of_granted_limit),
     Intended("shows `AccrueTime` as soon as it is known", "leaves it unset until that time has come, and a "
              "scheduling pass has found the job pending", "job/[^/]*/AccrueTime", accrues_once_eligible),
+    Intended("starts a job's age again after a hold or a new begin time", "keeps it without "
+             "`AccountingStorageEnforce=limits`", "job/[^/]*/AccrueTime", restarts_without_limits),
+    Intended("lets a job age while it waits for its reservation or its array's throttle, which keeps the order of "
+             "submission", "can leave `AccrueTime` unset until then", "job/[^/]*/AccrueTime", ages_while_it_waits),
     Intended("shows a pending job's QOS in the order in which it tries them", "shows them as requested",
              "job/[^/]*/QOS|json-jobs/[^/]*/qos", by_priority),
     Intended("shows the priority that a pending job has in the highest of its QOS", "shows that in the last one tried",
