@@ -25,6 +25,12 @@ from harness.histories.shrink import shrink
 from harness.slurm_site import RELEASE, main
 
 RECORDINGS = pathlib.Path(__file__).with_name("histories")
+WEIGHTED_QOS = ("slurm.conf PriorityWeightQOS=100000", "sacctmgr add qos high priority=10")
+# What Slurm shows only now and then, so that no recording can be relied on to have it.
+RACES = Recording("26.05", History(WEIGHTED_QOS, ("wait 1",)), [{"controller": {
+    "signals/j1/": "TERM USR1 TERM", "signals/j2/": "TERM", "job/j3/TimeMin": "01:30:00", "job/j3/EndTime": "04:30",
+    "script/j3/SLURM_JOB_START_TIME": "00:00", "script/j3/SLURM_JOB_END_TIME": "01:30",
+    "job/j4/QOS": "high,normal", "job/j4/Priority": "20003"}}])
 
 
 class Histories(unittest.TestCase):
@@ -49,7 +55,14 @@ class Harness(unittest.TestCase):
         used = collections.Counter()
         for path in RECORDINGS.glob("*-intended.json.xz"):
             list(expectations(Recording.load(path), used))
+        list(expectations(RACES, used))
         self.assertEqual([entry.flurm for entry in INTENDED if not used[entry]], [])
+
+    def test_races_of_slurm_have_one_right_result(self):
+        seen = next(expectations(RACES))["controller"]
+        self.assertEqual([seen[f"signals/{job}/"] for job in ("j1", "j2")], ["USR1 TERM", "TERM"])
+        self.assertEqual(seen["script/j3/SLURM_JOB_END_TIME"], "04:30")
+        self.assertEqual(seen["job/j4/Priority"], "120003")
 
     def test_margins_hide_no_lost_hour(self):
         slurm = {"sacct/j1/": "present", "sacct/j1/End": "2030-03-22T05:01:30", "sreport-used/phys/": "present",

@@ -103,7 +103,7 @@ RUNS = (
              "submission", "can leave `AccrueTime` unset until then", "job/[^/]*/AccrueTime", ages_while_it_waits),
     Intended("shows a pending job's QOS in the order in which it tries them", "shows them as requested",
              "job/[^/]*/QOS|json-jobs/[^/]*/qos", by_priority),
-    Intended("shows the priority that a pending job has in the highest of its QOS", "shows that in the last one tried",
+    Intended("shows the priority that a pending job has in the highest of its QOS", "can show that in the lowest",
              "job/[^/]*/Priority", of_highest_qos),
     Intended("delivers the `--signal` of a preempted job before SIGTERM", "sends both at once if there is no grace "
              "time, so SIGTERM can arrive first", "signals/.*", warning_first),
