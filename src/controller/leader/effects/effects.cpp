@@ -54,7 +54,7 @@ void Effects::dispatch(const state::Effect& effect) {
   const Overloaded by_kind{
       [&](const LaunchBatch&) { begin<BatchLaunch>(effect, accepted_launches_); },
       [&](const LaunchPrologs&) { begin<PrologLaunch>(effect); },
-      [&](const EndJob&) { begin<JobEnd>(effect); },
+      [&](const EndJob&) { begin<JobEnd>(effect, latest_signals_); },
       [&](const LeaveNode&) { begin<NodeRelease>(effect); },
       [&](const SignalJob&) { begin<JobSignal>(effect, latest_signals_); },
       [&](const SuspendJob&) { begin<JobSignal>(effect, latest_signals_); },

@@ -1,6 +1,8 @@
 // leader/effects/job_signal.cpp — see job_signal.hpp.
 #include "leader/effects/job_signal.hpp"
 
+#include <algorithm>
+
 #include "io/clock.hpp"
 #include "translate/launch.hpp"
 #include "translate/step.hpp"
@@ -29,6 +31,13 @@ const model::Step* signalled_step(const state::ClusterState& state, const Effect
 /// Other signals of a job are for its steps.
 bool is_for_script(const Effect& effect) {
   return effect.is<SignalJob>() && (effect.as<SignalJob>().flags & (kill_flag::job_batch | kill_flag::full_job));
+}
+
+/// What was ordered before a run ended still reaches its processes, except a suspension, which would cost them
+/// KillWait.
+bool is_still_due(const Effect& effect, const model::Job& job) {
+  if (job.state.running() || job.state.suspended()) return true;
+  return job.state.completing() && !(effect.is<SuspendJob>() && !effect.as<SuspendJob>().resume);
 }
 
 io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node, const model::Job& job,
@@ -76,8 +85,8 @@ std::vector<model::NodeId> JobSignal::nodes_to_signal(const state::ClusterState&
     }
     return nodes;
   }
-  const auto job = active_job_in(state);
-  if (!job) return {};
+  const auto job = job_in(state);
+  if (!job || !is_still_due(effect_, *job)) return {};
   if (is_for_script(effect_)) {
     if (const model::Node* host = state.node(job->batch_host)) nodes.push_back(host->id);
   } else if (job->allocation) {
@@ -124,10 +133,11 @@ io::Task<EffectTask::Next> JobSignal::signal_once(model::NodeId id, unsigned att
   const model::Job* job = state->job(effect_.job);
   if (job && !is_for_step(effect_) && job->restart_count != effect_.restart_count) job = nullptr;
   const model::Step* step = is_for_step(effect_) ? signalled_step(*state, effect_) : nullptr;
-  const bool runs =
-      job && (is_for_step(effect_) ? step && step->running() : job->state.running() || job->state.suspended());
+  const bool runs = job && (is_for_step(effect_) ? step && step->running() : is_still_due(effect_, *job));
   const model::Node* node = state->node(id);
   if (!runs || !node) co_return kDone;
+  // The job's termination waits for this, so there is one attempt, and none on a node that it has left.
+  if (job->state.completing() && (attempt > 0 || std::ranges::count(job->completing_nodes, id) == 0)) co_return kDone;
   if (attempt > 0 && (deadline.left_ms() == 0 || node->base == model::NodeBase::down)) {
     log(Level::warn, "job.signal_failed",
         {{"job_id", effect_.job.v}, {"node", node->config.name}, {"attempts", attempt}});

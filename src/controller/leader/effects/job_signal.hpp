@@ -2,7 +2,7 @@
 //
 // The user has been told that the request succeeded, so it is repeated for a node that is unavailable or still runs the
 // job's prolog. The signals of one job reach a node in order, because a SIGCONT must not overtake its SIGSTOP. Other
-// nodes do not wait for that one.
+// nodes do not wait for that one. The job's termination comes after them too (job_end.hpp).
 #pragma once
 #include <map>
 
@@ -20,7 +20,7 @@ class JobSignal final : public EffectTask {
   io::Task<> run() override;
 
  private:
-  /// There are none if the job or step has ended.
+  /// There are none if the job or step has no processes left.
   std::vector<model::NodeId> nodes_to_signal(const state::ClusterState& state) const;
   io::Task<> signal_on(model::NodeId node);
   io::Task<Next> signal_once(model::NodeId id, unsigned attempt, io::Deadline deadline);
