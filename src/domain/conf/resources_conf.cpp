@@ -2,6 +2,7 @@
 #include "conf/resources_conf.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "base/hostlist.hpp"
@@ -14,7 +15,7 @@ namespace {
 using Hierarchy = model::ResourceHierarchy;
 using KnownNodes = std::set<std::string_view>;
 
-constexpr std::size_t kHierarchiesMax = 256, kLayersMax = 65536, kLayerNodesMax = 4'000'000;
+constexpr std::size_t kHierarchiesMax = 256, kLayersMax = 65536, kLayerNodesMax = 4'000'000, kDepthMax = 64;
 
 Result<const Yaml*> required_member(const Yaml& mapping, std::string_view name) {
   if (const Yaml* found = mapping.find(name)) return found;
@@ -35,32 +36,65 @@ Result<std::vector<Hierarchy::Variable>> named_counts(const Yaml* list) {
   return counts;
 }
 
-Result<std::uint32_t> count_of_layer(const Yaml& layer) {
-  FLURM_TRY(const Yaml* written, required_member(layer, "count"));
+/// A layer as the file has it.
+struct WrittenLayer {
+  const Yaml* yaml = nullptr;
+  HostSet nodes;
+  std::uint64_t base = 0;
+};
+
+Result<std::uint64_t> base_of_layer(const Yaml& layer) {
   FLURM_TRY(const auto consumers, named_counts(layer.find("base")));
+  std::uint64_t sum = 0;
+  for (const Hierarchy::Variable& consumer : consumers) sum += consumer.value;
+  return sum;
+}
+
+/// With MODE_3, what a layer's fixed consumers take comes through each layer that has all of its nodes.
+Result<void> add_inner_bases(std::vector<WrittenLayer>& layers) {
+  if (std::ranges::all_of(layers, [](const WrittenLayer& layer) { return layer.base == 0; })) return {};
+  std::map<std::string_view, std::vector<std::size_t>> layers_of_node;
+  for (std::size_t i = 0; i < layers.size(); ++i)
+    for (const std::string& name : layers[i].nodes.names()) {
+      std::vector<std::size_t>& above = layers_of_node[name];
+      if (above.size() == kDepthMax) return fail(Errc::einval, "with 'base', {} can be in {} layers", name, kDepthMax);
+      above.push_back(i);
+    }
+  std::vector<std::uint64_t> sums(layers.size());
+  for (const WrittenLayer& inner : layers) {
+    if (inner.base == 0) continue;
+    std::map<std::size_t, std::size_t> shared_nodes;
+    for (const std::string& name : inner.nodes.names())
+      for (const std::size_t outer : layers_of_node[name])
+        if (++shared_nodes[outer] == inner.nodes.names().size()) sums[outer] += inner.base;
+  }
+  for (std::size_t i = 0; i < layers.size(); ++i) layers[i].base = sums[i];
+  return {};
+}
+
+Result<std::uint32_t> count_of_layer(const WrittenLayer& layer) {
+  FLURM_TRY(const Yaml* written, required_member(*layer.yaml, "count"));
   if (written->text == "-1") return kInfinite32;
   const auto number = parse_number(written->text, 0, kNoVal32 - 1);
   if (!number) return fail(Errc::einval, "line {}: 'count' must be -1, or 0 to {}", written->line, kNoVal32 - 1);
-  std::uint64_t count = *number;
-  for (const Hierarchy::Variable& consumer : consumers) {
-    if (consumer.value > count) return fail(Errc::einval, "line {}: 'base' exceeds 'count'", written->line);
-    count -= consumer.value;
-  }
-  return static_cast<std::uint32_t>(count);
+  if (layer.base > *number)
+    return fail(Errc::einval, "line {}: 'base' exceeds 'count': the fixed consumers in this layer take {}",
+                written->line, layer.base);
+  return static_cast<std::uint32_t>(*number - layer.base);
 }
 
 /// `room`: how many more nodes all layers may name.
-Result<std::string> nodes_of_layer(const Yaml& layer, const KnownNodes& known, std::size_t& room) {
+Result<HostSet> nodes_of_layer(const Yaml& layer, const KnownNodes& known, std::size_t& room) {
   FLURM_TRY(const Yaml* written, required_member(layer, "nodes"));
   std::string list = written->text;
   for (const Yaml& item : written->items) list += (list.empty() ? "" : ",") + item.text;
-  FLURM_TRY(const HostSet nodes, HostSet::parse(list));
+  FLURM_TRY(HostSet nodes, HostSet::parse(list));
   if (nodes.names().empty()) return fail(Errc::einval, "line {}: a layer needs nodes", written->line);
   if (nodes.names().size() > room) return fail(Errc::einval, "the layers name more than {} nodes", kLayerNodesMax);
   room -= nodes.names().size();
   for (const std::string& name : nodes.names())
     if (!known.contains(name)) return fail(Errc::einval, "line {}: slurm.conf has no node {}", written->line, name);
-  return compress_hosts_sorted(nodes.names());
+  return nodes;
 }
 
 Result<Hierarchy> read_hierarchy(const Yaml& entry, const KnownNodes& known, std::size_t& room) {
@@ -77,10 +111,16 @@ Result<Hierarchy> read_hierarchy(const Yaml& entry, const KnownNodes& known, std
   FLURM_TRY(hierarchy.variables, named_counts(entry.find("variables")));
   if (layers->items.empty() || layers->items.size() > kLayersMax)
     return fail(Errc::einval, "'layers' must be a list of 1 to {} layers", kLayersMax);
-  std::set<std::string> seen;
+  std::vector<WrittenLayer> written;
   for (const Yaml& item : layers->items) {
-    Hierarchy::Layer& layer = hierarchy.layers.emplace_back();
+    WrittenLayer& layer = written.emplace_back(&item);
     FLURM_TRY(layer.nodes, nodes_of_layer(item, known, room));
+    FLURM_TRY(layer.base, base_of_layer(item));
+  }
+  if (hierarchy.mode == Hierarchy::Mode::per_node) FLURM_TRY_VOID(add_inner_bases(written));
+  std::set<std::string> seen;
+  for (const WrittenLayer& item : written) {
+    Hierarchy::Layer& layer = hierarchy.layers.emplace_back(compress_hosts_sorted(item.nodes.names()));
     FLURM_TRY(layer.count, count_of_layer(item));
     if (!seen.insert(layer.nodes).second) return fail(Errc::einval, "two layers have the nodes {}", layer.nodes);
   }

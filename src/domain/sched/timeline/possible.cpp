@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "model/license_request.hpp"
+#include "sched/timeline/layer_bounds.hpp"
 
 namespace flurm::sched {
 namespace {
@@ -125,6 +126,7 @@ Result<std::uint32_t> possible(const model::JobRequest& request, std::size_t par
   const std::uint32_t nodes = misplaced ? 0 : placer.nodes_when_idle(shape, shape.nodes);
   if (misplaced || (!node_limit && nodes == 0))
     return std::unexpected(Error{Errc::requested_node_config_unavailable, {}});
+  if (nodes != 0) FLURM_TRY_VOID(check_layer_counts(shape, cluster, settings.resources, placer));
   return nodes;
 }
 
