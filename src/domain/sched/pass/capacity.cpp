@@ -9,28 +9,6 @@
 namespace flurm::sched {
 namespace {
 
-/// Moves `holding` onto `nodes` as far as it fits there. It keeps as few of its other nodes as possible.
-void prefer_nodes(Placer& placer, const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes,
-                  Holding& holding) {
-  if (nodes.none()) return;
-  std::vector<NodeIndex> others;
-  for (const Share& share : holding.shares)
-    if (!nodes.test(share.node)) others.push_back(share.node);
-  const std::size_t least = std::min<std::size_t>(holding.shares.size(), shape.demand.wanted_nodes);
-  for (std::size_t too_few = 0, enough = others.size(); too_few + 1 < enough;) {
-    const std::size_t kept = (too_few + enough) / 2;
-    Bitmap some = nodes;
-    for (std::size_t i = 0; i < kept; ++i) some.set(others[i]);
-    Holding trial;
-    if (placer.fits(shape, user, usage, some, trial) && trial.shares.size() >= least) {
-      holding = std::move(trial);
-      enough = kept;
-    } else {
-      too_few = kept;
-    }
-  }
-}
-
 /// Adds a reservation for the nodes that each one with REPLACE or REPLACE_DOWN is about to get. The leader
 /// exchanges nodes only every few seconds, and on a busy cluster jobs would always be first.
 Reservable with_replacements(const View& view, const Inventory& inventory, TimeS now) {
@@ -75,11 +53,13 @@ std::vector<Word> exempt_cores(const View& view, const Inventory& inventory, Tim
 
 }  // namespace
 
-Capacity::Capacity(const PassInput& in, Usage& usage, Placer& placer, const Bitmap& available)
+Capacity::Capacity(const PassInput& in, Usage& usage, Placer& placer, const Bitmap& available,
+                   const AssocLimits& accounting)
     : in_(in),
       usage_(usage),
       placer_(placer),
       available_(available),
+      limit_fit_(in, accounting, usage),
       all_reservations_(with_replacements(in.view, in.inventory, in.now)) {
   placer_.watch(usage_);
   placer_.pack_shards(in.limits.policy.packs_shards);
@@ -98,13 +78,33 @@ Outcome Capacity::place_now(const QueueEntry& entry, const Shape& shape, Holding
   const std::pair key{&shape, access.key};
   if (same_for_all)
     if (const auto known = failed_.find(key); known != failed_.end()) return known->second;
-  const Outcome outcome = place(entry, shape, access, available_, holding);
-  if (outcome != Outcome::placed) failed_[key] = outcome;
+  const Outcome outcome = place_anywhere(entry, shape, access, available_, holding);
+  if (outcome != Outcome::placed) return failed_[key] = outcome;
+  const std::tuple kind{&shape, access.key, in_.queued(entry).claim_kind, entry.qos};
+  if (!beyond_limits_.contains(kind) && !fit_limits(entry, shape, access, available_, holding))
+    beyond_limits_.insert(kind);
   return outcome;
 }
 
 Outcome Capacity::place(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access,
                         const Bitmap& nodes, Holding& holding) {
+  const Outcome outcome = place_anywhere(entry, shape, access, nodes, holding);
+  if (outcome == Outcome::placed) fit_limits(entry, shape, access, nodes, holding);
+  return outcome;
+}
+
+bool Capacity::fit_limits(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access,
+                          const Bitmap& nodes, Holding& holding) {
+  if (!(in_.view.settings.enforce & model::enforce_flag::limits)) return true;
+  const FitsOn fits_on = [&](const Bitmap& some, Holding& trial) {
+    return fits(entry, shape, access, usage_, nodes & some, trial);
+  };
+  if (!in_reservation(entry)) limit_fit_.spare(in_.job_of(entry), shape, fits_on, holding);  // Its nodes go first.
+  return limit_fit_.obey(in_.job_of(entry), shape, fits_on, holding);
+}
+
+Outcome Capacity::place_anywhere(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access,
+                                 const Bitmap& nodes, Holding& holding) {
   using Closed = ReservationAccess::Closed;
   const std::uint32_t user = in_.job_of(entry).request->user_id;
   if (access.key == 0) return placer_.place(shape, user, usage_, nodes, holding);
@@ -119,8 +119,12 @@ Outcome Capacity::place(const QueueEntry& entry, const Shape& shape, const Reser
   const Outcome outcome = fits_reserved
                               ? Outcome::placed
                               : placer_.place(shape, user, usage_, open, holding, has_own ? &access.nodes : nullptr);
-  if (is_flex && !fits_reserved && outcome == Outcome::placed)
-    prefer_nodes(placer_, shape, user, usage_, reserved, holding);
+  if (is_flex && !fits_reserved && outcome == Outcome::placed) {
+    const auto fits_on = [&](const Bitmap& some, Holding& trial) {
+      return placer_.fits(shape, user, usage_, some, trial);
+    };
+    prefer_nodes(shape, reserved, fits_on, holding);
+  }
   placer_.bar(nullptr);
   if (outcome == Outcome::never && access.overlap) return Outcome::reserved;
   if (outcome == Outcome::not_available && access.closed == Closed::maintenance) return Outcome::maintenance;

@@ -123,6 +123,10 @@ JobReason HetJobs::place(const QueueEntry& first, const Component& component, Tr
     const bool fits_elsewhere =
         spared && spared != &shape && placer.fits(*spared, user, usage, spared->nodes & nodes, holding);
     const Outcome outcome = fits_elsewhere ? Outcome::placed : placer.place(shape, user, usage, nodes, holding);
+    const FitsOn fits_on = [&](const Bitmap& some, Holding& other) {
+      return placer.fits(shape, user, usage, shape.nodes & nodes & some, other);
+    };
+    if (outcome == Outcome::placed) parts_.capacity.limit_fit().obey(job, shape, fits_on, holding);
     placer.bar(nullptr);
     may_ever_fit = may_ever_fit || outcome != Outcome::never || trial.nodes.any();
     if (outcome == Outcome::busy && parts_.preemption) {

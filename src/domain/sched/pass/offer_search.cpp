@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "sched/explain/free_resources.hpp"
+#include "sched/pass/slot_search.hpp"
 
 namespace flurm::sched {
 
@@ -88,8 +89,10 @@ JobReason OfferSearch::obstacle_of(const model::Job& job, const Shape* shape) {
   Bitmap withheld = in_.inventory.usable();
   withheld.and_not(parts_.blocking.available());
   const Claim claim{.shape = shape, .request = job.request.get(), .without = in_.has_backfill() ? nullptr : &withheld};
-  const auto slot = parts_.backfill.find(claim, {duration_s(job.time_limit, info.config.get()), true});
+  const std::int64_t seconds = duration_s(job.time_limit, info.config.get());
+  auto slot = parts_.backfill.find(claim, {seconds, true});
   if (!slot) return JobReason::resources;
+  fit_slot_to_limits(parts_.backfill, parts_.capacity.limit_fit(), job, claim, seconds, *slot);
   return parts_.accounting.after(job, partition_, slot->resources());
 }
 

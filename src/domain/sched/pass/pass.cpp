@@ -156,6 +156,7 @@ void Pass::start_tasks(const QueueEntry& entry) {
 Outcome Pass::place_now(const QueueEntry& entry, Holding& holding) {
   for (const ShapeChoice::Preference& choice : shapes_.preferences(entry)) {
     if (capacity_.place_now(entry, *choice.shape, holding) != Outcome::placed) continue;
+    if (quotas_.after(entry, holding) != JobReason::none) continue;
     holding.preferred = choice.has_preferred_features;
     return Outcome::placed;
   }

@@ -17,7 +17,7 @@ class Pass {
       : in_(in),
         kept_plan_(kept_plan),
         quotas_(in_, running),
-        capacity_(in_, usage, placer, blocking_.available()),
+        capacity_(in_, usage, placer, blocking_.available(), quotas_.accounting()),
         preemption_(in_, capacity_, shapes_, scale) {}
   Pass(const Pass&) = delete;
   Pass& operator=(const Pass&) = delete;

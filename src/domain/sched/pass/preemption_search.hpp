@@ -35,6 +35,8 @@ class PreemptionSearch {
   using Key = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, std::int64_t>;
 
   std::optional<Way> find_on(const QueueEntry& entry, const Bitmap& nodes, std::int64_t planned_s);
+  /// Replaces a way that exceeds a limit of accounting by one on other nodes, if there is one.
+  void obey_limits(const QueueEntry& entry, const ReservationAccess& access, const Bitmap& nodes, Way& way);
   /// Replaces `way` by one that ends no job, if the job would need fewer victims without its pauses.
   std::optional<Way> wait_out_pause(const QueueEntry& entry, const Bitmap& nodes, const Way& way);
 

@@ -26,7 +26,30 @@ Backfill& SlotSearch::backfill() {
   return *backfill_;
 }
 
+void fit_slot_to_limits(Backfill& backfill, LimitFit& limits, const model::Job& job, const Claim& claim,
+                        std::int64_t duration_s, Backfill::Slot& slot) {
+  if (limits.is_within(job, *claim.shape, slot.resources())) return;
+  const FitsOn fits_on = [&](const Bitmap& nodes, Holding& trial) {
+    Bitmap without = claim.shape->nodes;
+    without.and_not(nodes);
+    if (claim.without) without |= *claim.without;
+    auto found = backfill.find({claim.own, claim.shape, claim.request, &without}, {duration_s, true});
+    if (found) trial = std::move(found->holding);
+    return found.has_value();
+  };
+  if (Holding holding = slot.resources(); limits.obey(job, *claim.shape, fits_on, holding))
+    slot = {slot.start, std::move(holding)};
+}
+
 std::optional<Backfill::Slot> SlotSearch::find(const QueueEntry& entry, const Claim& claim, Backfill::Search search) {
+  std::optional<Slot> slot = find_with_licenses(entry, claim, search);
+  if (slot && slot->start == in_.now && !search.is_out_of_turn)
+    fit_slot_to_limits(backfill(), parts_.capacity.limit_fit(), in_.job_of(entry), claim, search.duration_s, *slot);
+  return slot;
+}
+
+std::optional<Backfill::Slot> SlotSearch::find_with_licenses(const QueueEntry& entry, const Claim& claim,
+                                                             Backfill::Search search) {
   Backfill& slots = backfill();
   const bool has_licenses = parts_.licenses.are_free(entry);
   if (!in_.plans_licenses(entry) || search.now_only) return has_licenses ? slots.find(claim, search) : std::nullopt;
@@ -50,6 +73,9 @@ std::optional<Backfill::Slot> SlotSearch::find_best(const QueueEntry& entry, Bac
   std::optional<Slot> slot;
   for (const ShapeChoice::Preference& choice : parts_.shapes.preferences(entry)) {
     slot = find_for(*choice.shape, true);  // Only an immediate start is worth a preference.
+    if (slot && !search.is_out_of_turn &&
+        !parts_.capacity.limit_fit().is_within(in_.job_of(entry), *choice.shape, slot->resources()))
+      slot.reset();
     if (!slot) continue;
     slot->holding.preferred = choice.has_preferred_features;
     break;
@@ -79,6 +105,8 @@ std::optional<std::pair<Backfill::Slot, std::uint32_t>> SlotSearch::find_shorter
       most = middle;
     }
   }
+  if (!is_out_of_turn)
+    fit_slot_to_limits(backfill(), parts_.capacity.limit_fit(), job, claim, std::int64_t{least} * 60, *slot);
   return std::pair(std::move(*slot), least);
 }
 

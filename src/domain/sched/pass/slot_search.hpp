@@ -14,6 +14,10 @@ struct Spent {
   std::uint32_t plans = 0, reservations = 0;
 };
 
+/// LimitFit::obey() for a slot that begins now.
+void fit_slot_to_limits(Backfill& backfill, LimitFit& limits, const model::Job& job, const Claim& claim,
+                        std::int64_t duration_s, Backfill::Slot& slot);
+
 class SlotSearch {
  public:
   using Slot = Backfill::Slot;
@@ -46,6 +50,8 @@ class SlotSearch {
   void finish(std::vector<Forecast>& forecasts);
 
  private:
+  std::optional<Slot> find_with_licenses(const QueueEntry& entry, const Claim& claim, Backfill::Search search);
+
   const PassInput& in_;
   Parts parts_;
   std::vector<Timeline> predicted_;

@@ -90,12 +90,12 @@ acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partitio
   return claim;
 }
 
-JobReason AssocLimits::after(const model::Job& job, std::size_t partition, const Holding& holding) {
+JobReason AssocLimits::after(const model::Job& job, std::size_t partition, const Holding& holding) const {
   if (!policy_) return JobReason::none;
   return static_cast<JobReason>(policy_->after(claim_of(job, partition, holding)));
 }
 
-JobReason AssocLimits::unplaced(const model::Job& job, std::size_t partition) {
+JobReason AssocLimits::unplaced(const model::Job& job, std::size_t partition) const {
   if (!policy_) return JobReason::none;
   acct::Claimant claim = claim_of(job, partition, model::asked_amounts(job, gres_types_));
   claim.may_spread = !job.request->tres_per_job.empty() && job.request->max_nodes != job.request->min_nodes;
@@ -114,6 +114,10 @@ std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size
 
 std::uint64_t AssocLimits::nodes_at_most(const model::Job& job, std::size_t partition) const {
   return policy_ ? policy_->nodes_at_most(acct::claimant(job, partition_qos_[partition])) : kInfinite64;
+}
+
+std::vector<acct::NodeLimit> AssocLimits::node_limits(const model::Job& job, std::size_t partition) const {
+  return policy_ ? policy_->node_limits(acct::claimant(job, partition_qos_[partition])) : std::vector<acct::NodeLimit>();
 }
 
 bool AssocLimits::reserves_nothing(const model::Job& job) const {

@@ -26,14 +26,16 @@ class AssocLimits {
   model::JobReason before(const QueuedJob& queued, std::size_t partition);
   model::JobReason before(const model::Job& job, std::size_t partition) const;
   /// The same with what it would get.
-  model::JobReason after(const model::Job& job, std::size_t partition, const Holding& holding);
+  model::JobReason after(const model::Job& job, std::size_t partition, const Holding& holding) const;
   /// The same with what it asks for, where no place is found for it: a job that a limit stops reserves no nodes, so that
   /// others need not wait for it.
-  model::JobReason unplaced(const model::Job& job, std::size_t partition);
+  model::JobReason unplaced(const model::Job& job, std::size_t partition) const;
   /// Every limit of which these three tell only the first. `holding` is null where no place is found.
   std::vector<acct::Breach> breaches(const model::Job& job, std::size_t partition, const Holding* holding) const;
   /// No more nodes than these where it may do with fewer.
   std::uint64_t nodes_at_most(const model::Job& job, std::size_t partition) const;
+  /// See acct::Policy::node_limits().
+  std::vector<acct::NodeLimit> node_limits(const model::Job& job, std::size_t partition) const;
   /// The job's QOS has no time reserved for it by backfill (NoReserve).
   bool reserves_nothing(const model::Job& job) const;
   /// MinPrioThreshold of its QOS or association; 0: none.

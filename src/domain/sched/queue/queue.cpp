@@ -20,11 +20,12 @@ namespace {
 
 using model::JobReason;
 
+/// `f` gets each name with its QueueEntry::listed_at.
 template <class F>
 void for_each_name(std::string_view list, F f) {
-  while (!list.empty()) {
+  for (std::size_t position = 0; !list.empty(); ++position) {
     const std::size_t comma = std::min(list.find(','), list.size());
-    f(list.substr(0, comma));
+    f(list.substr(0, comma), static_cast<std::uint8_t>(std::min<std::size_t>(position, 0xff)));
     list.remove_prefix(std::min(comma + 1, list.size()));
   }
 }
@@ -78,9 +79,10 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
 
 bool comes_before(const QueueEntry& a, const QueueEntry& b) {
   const bool a_apart = a.reservation == kNoReservation, b_apart = b.reservation == kNoReservation;
-  return std::tuple(a_apart, b.tier, b.priority, a.submitted, a.family.v, a.task, a.id.v, a.partition, a.reservation,
-                    a.qos_choice) < std::tuple(b_apart, a.tier, a.priority, b.submitted, b.family.v, b.task, b.id.v,
-                                               b.partition, b.reservation, b.qos_choice);
+  return std::tuple(a_apart, b.tier, b.priority, a.submitted, a.family.v, a.task, a.id.v, a.listed_at, a.partition,
+                    a.reservation, a.qos_choice) < std::tuple(b_apart, a.tier, a.priority, b.submitted, b.family.v,
+                                                              b.task, b.id.v, b.listed_at, b.partition, b.reservation,
+                                                              b.qos_choice);
 }
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
@@ -212,7 +214,7 @@ JobReason Queue::add_entries(std::uint32_t place, std::uint8_t qos_choice, const
   if (where.empty() || has_lost_qos) return has_lost_qos ? JobReason::invalid_qos : JobReason::reservation;
   const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_place && !queued.throttled;
   JobReason limited = JobReason::part_config;  // if none of its partitions exists any more
-  for_each_name(job.partition, [&](std::string_view name) {
+  for_each_name(job.partition, [&](std::string_view name, std::uint8_t listed_at) {
     const std::size_t index = cluster.partition_index(name);
     if (index == cluster.partitions().size()) return;
     const PartitionInfo& partition = cluster.partitions()[index];
@@ -245,6 +247,7 @@ JobReason Queue::add_entries(std::uint32_t place, std::uint8_t qos_choice, const
                          .behind_already = behind_already && reservation == kNoReservation && !job.het,
                          .component = job.het.has_value(),
                          .qos_choice = qos_choice,
+                         .listed_at = listed_at,
                          .shape = shape});
   });
   return limited;
@@ -261,7 +264,7 @@ void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& clus
       QueuedJob& queued = jobs_[*place];
       remove_limited(queued);
       if (queued.job->het) --components_;
-      for_each_name(queued.job->partition, [&](std::string_view name) {
+      for_each_name(queued.job->partition, [&](std::string_view name, std::uint8_t listed_at) {
         const std::size_t index = cluster.partition_index(name);
         if (index == cluster.partitions().size() || queued.limited != JobReason::none) return;
         const model::Partition& partition = *cluster.partitions()[index].config;
@@ -276,7 +279,8 @@ void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& clus
                             .task = first_task_of(job),
                             .id = job.id,
                             .partition = static_cast<std::uint32_t>(index),
-                            .qos_choice = choice});
+                            .qos_choice = choice,
+                            .listed_at = listed_at});
         }
       });
       queued = {};

@@ -89,6 +89,7 @@ struct QueueEntry {
   bool behind_already = false;   // told of nothing but jobs ahead of it: being so still is no news
   bool component = false;        // of a heterogeneous job, considered in the turn of its first one
   std::uint8_t qos_choice = 0;   // the position of `qos` in the job's list
+  std::uint8_t listed_at = 0;    // that of `partition`; all beyond the 255th share one
   const Shape* shape = nullptr;  // null: unreadable request
 };
 
