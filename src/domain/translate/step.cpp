@@ -342,6 +342,7 @@ Result<state::CreateStep> with_placement(const state::ClusterState& state, const
                                          std::uint16_t client_version) {
   if (command.request.flags & model::step_flag::interactive) {
     command.slot = kInteractiveStep;
+    command.request.name = "interactive";
     command.placement = sched::interactive_placement(job);
   } else {
     const model::StepUses uses = state::step_uses(state, job.id);

@@ -3,6 +3,7 @@
 
 #include <signal.h>
 
+#include "exec/step_key.hpp"
 #include "exec/step_messages.hpp"
 #include "fmt/format.h"
 
@@ -11,7 +12,7 @@ namespace {
 
 std::string step_text(const AnnouncementContext& context) {
   if (context.step_id == kBatchStep) return fmt::format("JOB {}", context.job_id);
-  return fmt::format("STEP {}.{}", context.job_id, context.step_id);
+  return "STEP " + exec::step_text({.job_id = context.job_id, .step_id = context.step_id});
 }
 
 }  // namespace
@@ -36,8 +37,9 @@ std::optional<std::string> announcement(std::uint16_t signal, const Announcement
       return fmt::format("*** {} ON {} UNCORRECTABLE MEMORY ERROR AT {} ***", step, context.node, context.local_time);
     case SIGTERM:
     case SIGKILL:
-    case exec::kSignalTermKill:
       return cancelled("");
+    case exec::kSignalTermKill:
+      return cancelled(" DUE TO TASK FAILURE");
     default:
       return std::nullopt;
   }

@@ -131,6 +131,9 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
   std::vector<std::string> partitions = cond.partition_list;
   if (partitions.empty()) partitions.emplace_back();
   for (const std::string& cluster : clusters_of(books, cond)) {
+    const auto first = std::ranges::find_if(cond.acct_list, [&](const std::string& account) {
+      return books.account_assoc(cluster, account) != nullptr;
+    });
     for (const std::string& account : cond.acct_list) {
       if (!books.account_assoc(cluster, account)) {
         places += fmt::format("No account {} on cluster {}, skipping.\n", account, cluster);
@@ -147,7 +150,7 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
           rec.partition = partition;
           const std::string wanted_default = wish.default_acct.value_or("");
           const bool takes_first = wanted_default.empty() && !books.users.find_live(user);
-          rec.is_def = account == (takes_first ? cond.acct_list.front() : wanted_default) ? 1 : 0;
+          rec.is_def = account == (takes_first ? *first : wanted_default) ? 1 : 0;
           say_added(places, rec);
           assocs.list.push_back(std::move(rec));
         }
@@ -166,6 +169,8 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
                             key, user);
       }
   }
+  // A mistyped account must not leave a user without associations.
+  if (!users.list.empty() && !cond.acct_list.empty() && assocs.list.empty()) return ended(false, places);
   if (!users.list.empty())
     if (Outcome made = add_users(change.as(wire::MsgType::DBD_ADD_USERS), users); !made.changed()) return made;
   if (!assocs.list.empty())
