@@ -48,6 +48,12 @@ bool has_abandoned_jobs(const Node& before, const Node& node) {
   return node.asleep() || (node.base == NodeBase::down && !node.has(model::node_flag::no_respond));
 }
 
+/// SuspendProgram may leave the daemon running, but a cloud node that is powered down has lost its address.
+bool may_have_daemon(const Node& node) {
+  return !node.removed && !node.slurms && node.base != NodeBase::future && !node.has(model::node_flag::external) &&
+         !(node.has(model::node_flag::cloud) && !is_monitored(node));
+}
+
 /// A DOWN node was resumed, or marked as not responding by UNDRAIN.
 bool needs_registration(const Node& before, const Node& node) {
   return before.base == NodeBase::down &&
@@ -231,7 +237,8 @@ void NodeMonitor::tell_all(wire::MsgType type, const std::function<std::string(s
   const auto state = context_.replica.snapshot();
   std::map<std::uint16_t, std::shared_ptr<const std::string>> bodies;
   state->nodes.for_each([&](std::uint64_t id, const auto& node) {
-    if (!is_monitored(*node) || (only && !only(*node))) return true;
+    const bool is_told = type == wire::MsgType::REQUEST_SHUTDOWN ? may_have_daemon(*node) : is_monitored(*node);
+    if (!is_told || (only && !only(*node))) return true;
     auto& body = bodies[node_version(*node)];
     if (pack && !body) body = std::make_shared<const std::string>(pack(node_version(*node)));
     io::spawn(send(static_cast<model::NodeId>(id), type, body));
