@@ -50,10 +50,10 @@ struct Attempt {
   TimeS start, end;
   std::string nodes, failed_node;
   Outcome outcome = Outcome::none;
-  std::uint32_t exit_code = 0;  ///< a wait status
-  std::string evidence;         ///< of a stall, or of idle GPUs
-  std::string decision;         ///< on a retry; empty if the job had no retries for this outcome
-  JobId preempted_by;           ///< 0: it was not preempted, or the job is not known
+  std::uint32_t exit_code = 0;   ///< a wait status
+  std::string evidence;          ///< of a stall, or of idle GPUs
+  std::string decision;          ///< on a retry; empty if the job had no retries for this outcome
+  JobId preempted_by;            ///< 0: it was not preempted, or the job is not known
   std::int64_t suspended_s = 0;  ///< between `start` and `end`
 
   /// As sacct's Elapsed.

@@ -15,6 +15,7 @@
 #include "simulator/live_queue.hpp"
 #include "simulator/scenario.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "state/nodes/renumbering.hpp"
 #include "translate/scheduler_view.hpp"
 
@@ -50,7 +51,7 @@ class Feasibility {
     if (job.assoc == 0 && state_.settings.enforce & enforce_flag::assocs) return "it has no association";
     if (lacks_qos(job)) return "its association may not use its QOS";
     std::string text;
-    const std::string names = job.partition + "," + job.other_partitions.str();
+    const std::string names = state::listed_partitions(job);
     for (const std::string_view name : split_names(names)) {
       const model::Partition* partition = state_.partition(name);
       const std::string here = partition ? obstacle_in(*partition, job) : "does not exist";

@@ -11,6 +11,7 @@
 #include "state/jobs/accrual.hpp"
 #include "state/jobs/burst_buffers.hpp"
 #include "state/jobs/cron.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 #include "state/jobs/het_components.hpp"
 #include "state/jobs/job_indexes.hpp"
@@ -134,6 +135,7 @@ void put_job(ClusterState& state, Job job) {
   if (state.follows(Rule::resumes_on_cleaned_nodes) && old && old->completing_nodes.size() != job.completing_nodes.size())
     state.turns_stale = true;
   if (!job.state.suspended()) job.waits_turn = false;
+  if (old && loses_age(state, *old, job)) job.accrue_time = {};
   if (job.state.pending() && job.eligible_time && !job.accrue_time) job.accrue_time = accrues_from(state, job);
   state.tasks_without_record += job.pending_count();
   state.tasks_without_record -= old ? old->pending_count() : 1;
@@ -336,7 +338,8 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   ++job.restart_count;
   job.sluid = job.db_index = 0;  // another one, as of a job of its own
   job.allocation.reset();
-  if (!job.other_partitions.empty()) job.partition += "," + std::exchange(job.other_partitions, {}).str();
+  job.partition = listed_partitions(job);
+  job.other_partitions.clear();
   renew_time_limit(state, job);
   job.batch_host.clear();
   job.reservation.clear();
@@ -651,6 +654,7 @@ void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, 
 
 void suspend_or_resume(ClusterState& state, JobId id, bool resume) {
   const std::uint32_t run = state.job(id)->restart_count;
+  const TimeS suspended_at = state.job(id)->suspend_time;
   suspend_steps(state, id, resume);
   edit_job(state, id, [&](Job& changed) {
     if (resume) {
@@ -666,7 +670,9 @@ void suspend_or_resume(ClusterState& state, JobId id, bool resume) {
   });
   add_effect(state, {.job = id, .restart_count = run, .action = effect::SuspendJob{.resume = resume}});
   tell_holder(state, *state.job(id), {.news = Effect::News::suspended, .op = static_cast<std::uint16_t>(resume)});
-  if (resume) launch_resumed(state, id);
+  if (!resume) return;
+  launch_resumed(state, id);
+  wake_after_suspension(state, id, suspended_at);
 }
 
 namespace {

@@ -270,9 +270,9 @@ TEST(Races, a_partition_with_waiting_jobs_stays) {
   SubmitJob submit = w.job();
   submit.partitions = "other,all";
   const JobId id = w.run(std::move(submit)).job;
-  EXPECT_EQ(w.run(DeletePartition{"all"}).code, Errc::partition_in_use);
-  w.cancel({one(id)});
-  EXPECT_EQ(w.run(DeletePartition{"all"}).code, Errc::success);
+  EXPECT_EQ(w.run(DeletePartition{"other"}).code, Errc::partition_in_use);
+  EXPECT_EQ(w.run(DeletePartition{"all"}).code, Errc::success) << "the job lists it later";
+  EXPECT_EQ(w.at(id).partition, "other");
   EXPECT_EQ(w.run(DeletePartition{"all"}).code, Errc::invalid_partition_name);
 }
 

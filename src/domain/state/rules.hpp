@@ -285,6 +285,10 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   names_stalls = 22,
   /// A job that waits for other jobs' cores cannot be resumed by a request.
   refuses_resume_out_of_turn = 22,
+  /// The reason that was given with a power-down stays until the node is up again.
+  keeps_reason_while_off = 22,
+  /// An update that changes a job's reason drops the description of the old one.
+  clears_old_descriptions = 22,
 };
 
 constexpr std::uint16_t first_format(Rule rule) { return std::to_underlying(rule); }

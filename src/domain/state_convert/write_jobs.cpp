@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include "acct/claim.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "state_convert/job_fields.hpp"
 #include "state_files/plain_files.hpp"
 #include "translate/info.hpp"
@@ -117,7 +118,8 @@ void write_run(const Writing& to, const model::Job& ours, slurm::Job& s) {
   s.end_time_exp = job.end_time;
   s.resv_ports = ours.allocation->resv_ports;
   s.start_protocol_ver = ctld::oldest_version(to.state, row.shares, s.start_protocol_ver);
-  if (!job.other_partitions.empty()) s.partition += "," + job.other_partitions.str();
+  if (const std::string others = state::without_partition(job.other_partitions.str(), job.partition); !others.empty())
+    s.partition += "," + others;
   if (!job.reservation.empty()) s.resv_name = job.reservation;
   if (!job.reservation.empty() && job.request->reservation.empty()) s.bit_flags |= record_bit::magnetic;
   s.bit_flags &= ~model::job_bit::step_manager;  // its nodes run none

@@ -10,6 +10,7 @@
 #include "sched/steps/task_layout.hpp"
 #include "translate/cred.hpp"
 #include "translate/effective_size.hpp"
+#include "translate/request_variables.hpp"
 #include "translate/tres.hpp"
 #include "wire/tres_text.hpp"
 
@@ -96,6 +97,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
     m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
   if (model::follows(r, model::ClientRule::exports_tasks_per_node))
     m.environment.push_back("SLURM_TASKS_PER_NODE=" + tasks_per_node(state, job));
+  add_array_variables(m.environment, job);
   m.alias_list = node_aliases(state, job);
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
   return m;

@@ -12,6 +12,7 @@
 #include "model/job_attributes.hpp"
 #include "model/job_defaults.hpp"
 #include "model/job_size.hpp"
+#include "model/priority.hpp"
 #include "model/tres.hpp"
 #include "state/jobs/burst_buffers.hpp"
 #include "state/jobs/pending_rules.hpp"
@@ -134,7 +135,9 @@ void set_times(const state::ClusterState& state, wire::JobInfo& info, const Job&
       job.state.pending() && job.priority != 0 && !job.dependencies.empty() && begin < state.now;
   if (!info.eligible_time && begin >= job.submit_time && !has_missed_begin) info.eligible_time = begin;
   if (state::is_deferred(state, job) || job.reason == model::JobReason::invalid_qos) info.eligible_time = {};
-  if (job.started_by != model::StartedBy::submission) info.accrue_time = job.accrue_time;
+  const bool accrues_always = state.settings.priority.flags & model::priority_flag::accrue_always;
+  if (job.started_by != model::StartedBy::submission)
+    info.accrue_time = accrues_always ? job.submit_time : job.accrue_time;
   info.start_time = job.start_time;
   info.end_time = job.end_time;
   if (job.state.pending()) {

@@ -135,12 +135,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   }
   if (model::follows(r, model::ClientRule::omits_working_cluster))
     set_variable(m.environment, wire::kOmitWorkingCluster, "1");
-  if (job.array) {
-    m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_COUNT={}", job.array->task_count));
-    m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_MAX={}", job.array->task_max));
-    m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_MIN={}", job.array->task_min));
-    m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_STEP={}", job.array->task_step));
-  }
+  add_array_variables(m.environment, job);
   if (job.het) {
     m.het_job_id = job.het->leader();
     add_components(m.environment, state, job);
@@ -230,6 +225,7 @@ wire::KillJob kill_job_message(const state::ClusterState& state, const Job& job)
   wire::KillJob m = kill_step_message(job, whole, state.now);
   if (job.start_time <= state.time_reset) m.start_time = {};  // or the node would take it for an earlier run's
   m.job_gres_prep = gres_for_scripts(job);
+  if (job.outcome == model::Outcome::stall && job.recovery) m.details = "The job has stalled: " + job.recovery->evidence;
   return m;
 }
 

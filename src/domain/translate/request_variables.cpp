@@ -65,4 +65,12 @@ std::vector<std::pair<std::string_view, std::string>> request_variables(const mo
   return out;
 }
 
+void add_array_variables(std::vector<std::string>& environment, const model::Job& job) {
+  if (!job.array) return;
+  environment.push_back(fmt::format("SLURM_ARRAY_TASK_COUNT={}", job.array->task_count));
+  environment.push_back(fmt::format("SLURM_ARRAY_TASK_MAX={}", job.array->task_max));
+  environment.push_back(fmt::format("SLURM_ARRAY_TASK_MIN={}", job.array->task_min));
+  environment.push_back(fmt::format("SLURM_ARRAY_TASK_STEP={}", job.array->task_step));
+}
+
 }  // namespace flurm::ctld

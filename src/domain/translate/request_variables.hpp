@@ -13,4 +13,7 @@ namespace flurm::ctld {
 /// Source: slurm 26.05 src/slurmctld/job_scheduler.c _set_job_env().
 std::vector<std::pair<std::string_view, std::string>> request_variables(const model::JobRequest& request);
 
+/// Appends the range of the job's array, if it has one.
+void add_array_variables(std::vector<std::string>& environment, const model::Job& job);
+
 }  // namespace flurm::ctld

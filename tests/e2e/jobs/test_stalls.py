@@ -159,6 +159,35 @@ class Purged(unittest.TestCase):
             self.assertEqual(explained(c, job)["failure"]["kind"], "stall")
 
 
+class Named(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.c = cls.enterClassContext(WithAccounting("KillWait=2", "SlurmdTimeout=12", "MailProg={etc}/mail", nodes=2,
+                                                     scripts={"mail": 'echo "$2" >>mails'}))
+
+    def test_output_accounting_and_mail_name_a_stall(self):
+        c = self.c
+        job = c.submit("-wn1", "--mail-type=ALL", "-oout", script="#FLURM --retry=1 --stall-timeout=0:02\nsleep 300")
+        self.assertEqual(c.wait_end(job, 60)["JobState"], "FAILED")
+        self.assertEqual(c.read("out").count("REASON: The job has stalled: "), 2)
+        wait_for(lambda: c.run("sacct", "-nXPD", "-j", job, "-oState,Reason,ExitCode").split() == [
+            "REQUEUED|InactiveLimit|0:15", "FAILED|InactiveLimit|0:15"], 30, "both records")
+        c.wait_text("mails", "FAILED: stalled")
+        self.assertRegex(c.read("mails"), r"Requeued, Run time 00:00:(?!00)\d\d: retry 1 of 1 after stall\n")
+
+    def test_a_dead_node_is_no_stall(self):
+        c = self.c
+        job = c.submit("-N2", script="#FLURM --retry=1 --stall-timeout=0:03\n"
+                                     f"while [ ! -e dead ]; do echo .; sleep 0.1; done; ! {IS_FIRST} || sleep 300")
+        c.wait_text(f"slurm-{job}.out", ".")
+        c.kill("n2")
+        c.run("touch", "dead")
+        wait_for(lambda: outcomes(c, job), 60, "the first attempt")
+        self.assertEqual(outcomes(c, job), ["node"])
+        c.run("scancel", job)
+        c.start("n2")
+
+
 class Failover(unittest.TestCase):
     def test_a_job_with_a_stopped_rank_is_restarted(self):
         with Cluster(nodes=2, controllers=3, extra="KillWait=2\n") as c:

@@ -107,13 +107,15 @@ Result<state::CreateStep> placed(const Controller& c, const state::ClusterState&
 io::Task<Result<std::uint32_t>> create(Controller& c, JobId id, wire::JobStepCreateRequest request,
                                        std::uint16_t version) {
   bool in_line = false, lines_up = false;
+  // A suspended job answers "disabled". Its resume wakes the srun, which would otherwise sleep for a minute or more.
+  const auto may_wait = [](Errc code) { return may_come_later(code) || code == Errc::disabled; };
   const StepRounds::Decide decide = [&](const state::ClusterState& state) -> Result<state::Command> {
     const Job* job = state.job(id);
     if (!job) return fail(Errc::invalid_job_id);
     Result<state::CreateStep> command = placed(c, state, *job, request, version);
     lines_up = !command;
     if (command) return std::move(*command);
-    if (!may_come_later(command.error().code) || in_line || request.host.empty() || request.port == 0)
+    if (!may_wait(command.error().code) || in_line || request.host.empty() || request.port == 0)
       return std::unexpected(command.error());
     return state::QueueStep{.job = id, .restart_count = job->restart_count, .request = step_request(request, *job)};
   };
@@ -125,7 +127,7 @@ io::Task<Result<std::uint32_t>> create(Controller& c, JobId id, wire::JobStepCre
     }
     if (reply.code == Errc::success) co_return reply.step;
     const bool overtaken = reply.code == Errc::duplicate_step_id && request.step_id.step_id == kNoVal32;
-    if (!may_come_later(reply.code) && !overtaken) co_return fail(reply.code, "{}", reply.text);
+    if (!may_wait(reply.code) && !overtaken) co_return fail(reply.code, "{}", reply.text);
   }
   co_return fail(Errc::nodes_busy, "the places of {} tries were taken", kPlaceTries);
 }

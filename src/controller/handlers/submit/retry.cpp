@@ -12,6 +12,7 @@
 #include "io/clock.hpp"
 #include "recovery/options.hpp"
 #include "recovery/retry.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 #include "state/rules.hpp"
 
@@ -46,7 +47,7 @@ bool may_run_on_slurmd(const state::ClusterState& state, std::string_view partit
 model::Job as_requeued(model::Job job) {
   job.state = {};
   job.allocation.reset();
-  if (!job.other_partitions.empty()) job.partition += "," + job.other_partitions.str();
+  job.partition = state::listed_partitions(job);
   return job;
 }
 

@@ -9,11 +9,11 @@ namespace flurm::ctld {
 
 io::Task<> JobMail::run() {
   const auto state = snapshot();
-  if (const auto job = state->jobs.get(effect_.job.v)) {
+  const auto& mail = effect_.as<state::effect::Mail>();
+  if (const auto job = mail.record ? mail.record : state->jobs.get(effect_.job.v)) {
     co_await gate_.enter(job->request->user_id);
     auto work = io::on_slow_worker(context_.loop, [config = context_.config, &users = context_.users, state, job,
-                                                   event = effect_.as<state::effect::Mail>().event,
-                                                   now = effect_.created] {
+                                                   event = mail.event, now = effect_.created] {
       const bool ended = event == model::mail_bit::end || event == model::mail_bit::fail;
       return mail_user(*config, *job, event, now, script_environment(*state, *job, ended, group_name_of(users, *job)));
     });

@@ -77,9 +77,12 @@ io::Task<Result<void>> JobFiles::check_waits(std::size_t nodes_max) {
   for (const model::NodeShare& share : job_.allocation->shares) {
     if (nodes_max-- == 0) break;
     const model::Node* node = state->node(share.node);
-    if (!node || runs_slurmd(*node) || node->has(model::node_flag::no_respond)) continue;
-    const Result<rpc::Response> response = co_await delivery_.ask(*node, wire::kJobSleep, request);
-    if (response && response->code() == Errc::eagain)
+    if (!node) continue;
+    auto asking = runs_slurmd(*node) ? delivery_.ask(*node, wire::MsgType::REQUEST_PING)
+                                     : delivery_.ask(*node, wire::kJobSleep, request);
+    const Result<rpc::Response> response = co_await asking;
+    if (!response) co_return fail(Errc::communications_connection, "node {} is not responding", node->config.name);
+    if (response->code() == Errc::eagain)
       co_return fail(Errc::eagain, "a process on node {} is waiting for a file system or a device", node->config.name);
   }
   co_return Result<void>{};

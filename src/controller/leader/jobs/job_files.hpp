@@ -24,7 +24,8 @@ class JobFiles {
   /// Of the files that show the job's progress. Errors: why that is unknown; io if a file is the cause.
   io::Task<Result<Sample>> sample();
 
-  /// Errors: eagain if the job waits for a file system or a device on one of its first `nodes_max` nodes.
+  /// Asks the job's first `nodes_max` nodes. Errors: eagain if it waits for a file system or a device on one;
+  /// communications_connection if one is not responding, which SlurmdTimeout settles.
   io::Task<Result<void>> check_waits(std::size_t nodes_max);
 
  private:

@@ -14,6 +14,8 @@
 #include "exec/spawn.hpp"
 #include "io/reap.hpp"
 #include "recovery/idle_gpus.hpp"
+#include "recovery/retry.hpp"
+#include "state/jobs/retries.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -66,6 +68,14 @@ std::string ending_of_tasks(const model::Job& job) {
                      WEXITSTATUS(least), WEXITSTATUS(worst), requeued);
 }
 
+/// The causes that Slurm does not have, and that the job's state therefore does not show.
+std::string cause_of_end(const model::Job& job, std::uint16_t event) {
+  if (event == model::mail_bit::requeue && state::is_undecided(job))
+    return fmt::format(": retry {} of {} after {}", job.recovery->retries + 1, job.request->retry_count,
+                       model::outcome_name(recovery::final_outcome(job)));
+  return job.outcome == model::Outcome::stall ? ": stalled" : "";
+}
+
 constexpr std::uint16_t kTellsRunTime =
     model::mail_bit::end | model::mail_bit::fail | model::mail_bit::requeue | model::mail_bit::any_time;
 
@@ -75,9 +85,9 @@ std::string duration_text(std::int64_t seconds) { return conf::time_text(static_
 void describe_event(const model::Job& job, std::uint16_t event, TimeS now, exec::Environment& env) {
   namespace bit = model::mail_bit;
   // The command that asks for one of these mails may also end the job.
-  const model::JobBase base = event & bit::any_time              ? model::JobBase::running
-                              : event == bit::invalid_dependency ? model::JobBase::pending
-                                                                 : job.state.base;
+  const model::JobBase base = event & bit::any_time                              ? model::JobBase::running
+                              : event & (bit::invalid_dependency | bit::requeue) ? model::JobBase::pending
+                                                                                 : job.state.base;
   env.set("SLURM_JOB_STATE", model::job_state_name({base, 0}));
   env.set("SLURM_JOB_MAIL_TYPE", verb(event));
   if (event == bit::begin && job.start_time)
@@ -123,6 +133,7 @@ std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) 
   if (event == bit::begin) out += ", Queued time " + duration_text(job.start_time - job.submit_time);
   if (event & kTellsRunTime) out += ", Run time " + duration_text(job.run_time(now));
   if (event == bit::end || event == bit::fail) out += ending(job);
+  if (event & (bit::end | bit::fail | bit::requeue)) out += cause_of_end(job, event);
   if (event == bit::idle_gpus && job.recovery) out += ": " + recovery::idle_gpu_warning(job.recovery->idle_gpus, now);
   return out;
 }

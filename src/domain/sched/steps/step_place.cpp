@@ -17,6 +17,9 @@
 namespace flurm::sched {
 namespace {
 
+/// Each run begins with its first node.
+std::uint32_t next_node_of(const model::Job& job) { return job.next_step == 0 ? 0 : job.next_step_node; }
+
 using model::NodeShare;
 using model::StepUse;
 namespace step_flag = model::step_flag;
@@ -118,7 +121,7 @@ class NodeOrder {
     std::iota(order_.begin(), order_.end(), std::size_t{0});
     sort_by_rank(view);
     rotates_ = several_units_ || follows(view, ClientRule::steps_rotate);
-    if (rotates_ && !is_relative && view.job.next_step_node < order_.size()) first_ = view.job.next_step_node;
+    if (rotates_ && !is_relative && next_node_of(view.job) < order_.size()) first_ = next_node_of(view.job);
   }
 
   /// In the order of ranks, for the tasks.
@@ -707,7 +710,7 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   const NodeOrder order(view, r.relative != kNoVal16);
   NodeChoice choice(view, r, out.cpus_per_task, gres, order.turn());
   FLURM_TRY(const std::vector<bool> picked, choice.choose());
-  out.next_node = choice.took_turns() ? order.after(picked) : r.min_nodes == kInfinite32 ? 0 : view.job.next_step_node;
+  out.next_node = choice.took_turns() ? order.after(picked) : r.min_nodes == kInfinite32 ? 0 : next_node_of(view.job);
   std::vector<NodeShare> chosen;
   for (std::size_t i = 0; i < picked.size(); ++i)
     if (picked[i]) chosen.push_back(allocation.shares[i]);

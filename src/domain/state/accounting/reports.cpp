@@ -81,7 +81,8 @@ bool differ(const Job& a, const Job& b) {
   if (a.time_limit != b.time_limit || a.partition != b.partition || a.eligible_time != b.eligible_time ||
       a.assoc != b.assoc || a.qos != b.qos || (a.priority == 0) != (b.priority == 0) || a.allocation != b.allocation ||
       a.submit_time != b.submit_time || (a.array && b.array && a.array->task != b.array->task) || a.het != b.het ||
-      !(pending(a) == pending(b)) || waits_for_power(a) != waits_for_power(b))
+      !(pending(a) == pending(b)) || waits_for_power(a) != waits_for_power(b) ||
+      (begun(a) && begun(b) && a.waited_for != b.waited_for))
     return true;
   return a.request != b.request && !(*a.request == *b.request);
 }

@@ -72,7 +72,8 @@ TEST(Audit, records_the_old_and_new_values_of_a_job) {
   update.begin_time = TimeS{1'800'000'000};
   w.by(kRoot, update);
   EXPECT_EQ(w.last_text(),
-            "job.update success; job 1 time_limit:00:10:00>1-01:00:00 begin_time:>2027-01-15T08:00:00Z "
+            "job.update success; job 1 time_limit:00:10:00>1-01:00:00 "
+            "accrue_time:2023-11-14T22:13:20Z>2027-01-15T08:00:00Z begin_time:>2027-01-15T08:00:00Z "
             "pn_min_memory:>100M per CPU");
   EXPECT_EQ(w.last().time, w.now);
   EXPECT_EQ(w.last().origin.address, "10.0.0.1");

@@ -7,7 +7,6 @@
 #include "state/cluster/federation.hpp"
 #include "state/jobs/het_components.hpp"
 #include "state/jobs/mail.hpp"
-#include "state/jobs/mail.hpp"
 #include "state/jobs/requeue_ended.hpp"
 #include "state/jobs/retries.hpp"
 #include "state/rules.hpp"
@@ -170,6 +169,7 @@ Errc suspend_one(ClusterState& state, JobId id, bool resume) {
   if (job.state.pending()) return Errc::job_pending;
   if (job.state.ended()) return Errc::already_done;
   if (job.waits_turn) {  // from now on a person's doing; or it goes on when it has its turn
+    if (resume && state.follows(Rule::refuses_resume_out_of_turn)) return Errc::nodes_busy;
     if (!resume) edit_job(state, id, [](Job& changed) { changed.waits_turn = false; });
   } else {
     if (resume != job.state.suspended()) return resume ? Errc::job_not_suspended : Errc::job_suspended;
@@ -240,8 +240,17 @@ Reply apply_to(ClusterState& state, const CancelJobs& command) {
 
 Reply apply_to(ClusterState& state, const RequeueJobs& command) {
   const bool includes_ended = state.follows(Rule::requeues_ended_tasks) && !command.forced;
-  return for_targets(state, includes_ended ? with_ended_tasks(state, command.targets) : command.targets, Split::each,
-                     [&](JobId id) { return requeue(state, id, command); });
+  std::set<JobId> had_finished;
+  const auto requeue_and_note = [&](JobId id) {
+    for (const JobId each : components_of(state, id))
+      if (const Job& job = *state.job(each); job.state.finished())
+        had_finished.insert(job.array ? job.array->array_job : each);
+    return requeue(state, id, command);
+  };
+  Reply reply = for_targets(state, includes_ended ? with_ended_tasks(state, command.targets) : command.targets,
+                            Split::each, requeue_and_note);
+  revive_dependencies(state, had_finished);
+  return reply;
 }
 
 Reply apply_to(ClusterState& state, const SuspendJobs& command) {

@@ -4,6 +4,7 @@
 
 #include "base/hostlist.hpp"
 #include "model/node_topology.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "state/nodes/cloud_places.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -129,16 +130,6 @@ void restore_places(ClusterState& state, bool of_static_nodes) {
     if (!model::move_nodes(state.settings, {each}))
       for (const std::string& name : each.second)
         edit_node(state, state.node(name)->id, [](Node& node) { node.topology.reset(); });
-}
-
-/// `name` is in the comma list.
-bool names(std::string_view list, std::string_view name) {
-  while (!list.empty()) {
-    const std::size_t comma = std::min(list.find(','), list.size());
-    if (list.substr(0, comma) == name) return true;
-    list.remove_prefix(std::min(comma + 1, list.size()));
-  }
-  return false;
 }
 
 }  // namespace
@@ -285,10 +276,10 @@ Reply apply_to(ClusterState& state, const PutPartition& command) {
 
 Reply apply_to(ClusterState& state, const DeletePartition& command) {
   if (!state.partition(command.name)) return {.code = Errc::invalid_partition_name};
-  const auto unused = [&](std::uint64_t, const auto& job) { return !names(job->partition, command.name); };
-  if (!state.active.for_each(unused) || !state.pending.for_each(unused)) return {.code = Errc::partition_in_use};
+  if (has_jobs(state, command.name)) return {.code = Errc::partition_in_use};
   for (const auto& reservation : state.reservations)
     if (reservation->partition == command.name) return {.code = Errc::partition_in_use};
+  remove_from_lists(state, command.name);
   std::erase_if(state.partitions, [&](const auto& each) { return each->name == command.name; });
   state.partitions_changed = state.now;
   return {};

@@ -38,13 +38,15 @@ void begin_power_up(const ClusterState& state, Node& node) {
 }
 
 void begin_power_down(const ClusterState& state, Node& node) {
+  // The reason of a node that is in service was given with the request, and says why it is off.
+  const bool keeps_reason = state.follows(Rule::keeps_reason_while_off) && !out_of_service(node);
   if (node.has(node_flag::power_down)) node.flags &= ~node_flag::drain;  // as POWER_DOWN_ASAP set it
   node.flags &= ~(node_flag::power_down | node_flag::powered_down | node_flag::no_respond);
   node.flags |= node_flag::powering_down;
   node.power.since = state.now;
   if (state.settings.power.idle_on_suspend) node.flags &= ~(node_flag::drain | node_flag::fail);
   if (state.settings.power.idle_on_suspend || node.base == NodeBase::unknown) node.base = NodeBase::idle;
-  drop_needless_reason(node);
+  if (!keeps_reason) drop_needless_reason(node);
 }
 
 void give_up_boot(const ClusterState& state, Node& node) {
@@ -285,6 +287,7 @@ void set_powered_down(const ClusterState& state, Node& node) {
 
 void set_powered_up(const ClusterState& state, Node& node) {
   if (may_retry(state, node)) end_boot_failure(state, node);
+  if (state.follows(Rule::keeps_reason_while_off)) drop_needless_reason(node);
   node.flags &= ~(node_flag::powering_up | node_flag::powered_down | node_flag::power_up);
   if (!node.has(node_flag::power_down)) node.power.action.clear();
   node.power.failures = 0;

@@ -20,6 +20,8 @@ using model::Job;
 using model::JobBase;
 using model::Outcome;
 
+constexpr std::uint32_t kExitedWithOne = 1 << 8;
+
 Outcome outcome_of_end(const Job& job, Effect::End end) {
   switch (job.state.base) {
     case JobBase::complete:
@@ -162,6 +164,9 @@ Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
 void note_end_of_run(const ClusterState& state, Job& job, Effect::End end) {
   if (!state.follows(Rule::recovers_jobs)) return;
   if (job.outcome != Outcome::launch) job.outcome = outcome_of_end(job, end);
+  // A job that has failed must not show 0:0, whether its script has exited at the signal or is terminated now.
+  if (job.outcome == Outcome::stall && job.exit_code == 0 && state.follows(Rule::names_stalls))
+    job.exit_code = end == Effect::End::completed ? kExitedWithOne : SIGTERM;
   const Job& running = *state.job(job.id);
   if (job.request->retry_count == 0 || (job.outcome == Outcome::time && state.now < running.end_time)) return;
   // A step can be reported after the script that it made fail.
@@ -258,6 +263,8 @@ Reply apply_to(ClusterState& state, const JobStalled& command) {
     edit_job(state, command.job, [&](Job& changed) {
       recovery_of(changed).stalled_at = state.now;
       changed.recovery->evidence = command.evidence;
+      if (state.follows(Rule::names_stalls) && is_ending_for_stall(changed))
+        changed.waited_for = model::JobReason::inactive_limit;  // sacct's Reason
     });
     if (!request->recovery_only_reports && request->warn_signal != 0) send_warning(state, command.job);
   }

@@ -9,6 +9,7 @@
 #include "model/licenses.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "state/nodes/features.hpp"
 #include "state/cluster/federation.hpp"
 #include "state/preemption/gang.hpp"
@@ -219,9 +220,8 @@ JobId start_job(ClusterState& state, const Schedule::Start& start, bool is_check
     job.state = {JobBase::running, launch_waits ? model::job_flag::configuring : 0};
     job.reason = JobReason::none;
     job.state_desc.clear();
-    auto others = split_names(job.partition);
-    std::erase(others, start.partition);
-    job.other_partitions = fmt::format("{}", fmt::join(others, ","));
+    const bool keeps_list = state.follows(Rule::keeps_partition_order) && job.partition != start.partition;
+    job.other_partitions = keeps_list ? job.partition : without_partition(job.partition, start.partition);
     job.partition = start.partition;
     job.allocation = allocation;
     job.preferred = start.preferred;

@@ -137,7 +137,10 @@ Reply apply_to(ClusterState& state, const CreateStep& command) {
 
 Reply apply_to(ClusterState& state, const QueueStep& command) {
   const Job* job = state.job(command.job);
-  if (const Errc code = refuses_steps(job, command.restart_count); code != Errc::success) return {.code = code};
+  const Errc code = refuses_steps(job, command.restart_count);
+  const bool waits_for_resume =
+      code == Errc::disabled && command.request.launch.empty() && state.follows(Rule::wakes_steps_at_resume);
+  if (code != Errc::success && !waits_for_resume) return {.code = code};
   if (!command.request.launch.empty()) return queue_async_step(state, command);
   std::uint32_t slot = kFirstStepInLine;
   std::uint32_t waiting = 0;

@@ -189,9 +189,12 @@ Errc set_time_limit(const ClusterState& state, Job& job, const UpdateJobs& c) {
     return Errc::access_denied;
   if (job.state.running() || job.state.suspended()) {
     const std::int64_t length = asked == kInfinite32 ? 365 * 24 * 3600 : std::int64_t{asked} * 60;
+    const bool is_current = state.follows(Rule::follows_new_end_times);
+    // The resume adds the suspension that is in progress.
+    const TimeS earliest = is_current && job.state.suspended() ? job.suspend_time : state.now;
     if (!job.preempt_time)  // else it is in its grace time, which stays what it is
-      job.end_time = std::max(job.start_time + length + job.suspended_s, state.now);
-    job.time_limit_signaled = {};
+      job.end_time = std::max(job.start_time + length + job.suspended_s, earliest);
+    if (!job.preempt_time || !is_current) job.time_limit_signaled = {};
   }
   job.time_limit = asked;
   return Errc::success;
@@ -395,6 +398,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     if (!job.state.running()) return Errc::job_not_running;
     if (!is_checked && *c.end_time < state.now) return Errc::invalid_time_value;
     if (!c.by_operator && *c.end_time >= job.end_time) return Errc::access_denied;
+    if (state.follows(Rule::follows_new_end_times) && *c.end_time > job.end_time && !job.preempt_time)
+      job.time_limit_signaled = {};
     set_end_time(job, *c.end_time);
   }
   if (c.partitions) {
@@ -433,6 +438,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
       job.eligible_time = job.dependencies.empty() ? std::max(state.now, job.request->begin_time) : TimeS{};
     }
   }
+  // The description is that of the old reason.
+  if (job.reason != before.reason && state.follows(Rule::clears_old_descriptions)) job.state_desc.clear();
   if (c.name) state.dependencies_stale = true;  // singletons
   job.priority_reached.clear();  // or it could keep what another QOS or size gave it
   put_job(state, std::move(job));

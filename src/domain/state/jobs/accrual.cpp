@@ -69,6 +69,13 @@ TimeS accrues_from(const ClusterState& state, const Job& job) {
   return limited ? TimeS{} : job.eligible_time;
 }
 
+bool loses_age(const ClusterState& state, const Job& before, const Job& job) {
+  if (!state.follows(Rule::restarts_age) || !job.state.pending() || job.accrue_time != before.accrue_time) return false;
+  if (!model::is_released(before) || !model::is_released(job) || before.request->begin_time != job.request->begin_time)
+    return true;
+  return kind_of(before) != kind_of(job) && !accrues_from(state, job);
+}
+
 bool accrual_due(const ClusterState& state) {
   const auto others = held_back(state);
   if (others.empty()) return false;

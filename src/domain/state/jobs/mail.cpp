@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "state/edit.hpp"
+#include "state/jobs/task_results.hpp"
 #include "state/rules.hpp"
 
 namespace flurm::state {
@@ -20,16 +21,43 @@ constexpr std::pair<std::uint16_t, std::int64_t> kTimeMails[] = {
 /// Its tasks share their mails.
 bool as_one(const Job& job) { return job.array && !(job.request->mail_type & bit::array_tasks); }
 
+/// The job may have been requeued or purged by the time that its mail is sent.
+std::shared_ptr<const Job> record_for_mail(const ClusterState& state, const Job& job) {
+  if (!state.follows(Rule::mails_from_records)) return nullptr;
+  auto record = std::make_shared<Job>(job);
+  record->payload = std::make_shared<const model::JobPayload>(
+      model::JobPayload{.spank_environment = job.payload->spank_environment});
+  return record;
+}
+
 void send(ClusterState& state, const Job& job, std::uint16_t event) {
   if (!(job.request->mail_type & event)) return;
   const JobId about = as_one(job) && state.job(job.array->array_job) ? job.array->array_job : job.id;
-  add_effect(state, {.job = about, .restart_count = job.restart_count, .action = effect::Mail{.event = event}});
+  auto record = record_for_mail(state, as_one(job) ? *state.job(about) : job);
+  add_effect(state, {.job = about,
+                     .restart_count = job.restart_count,
+                     .action = effect::Mail{.event = event, .record = std::move(record)}});
 }
 
 /// The wait status that stands for the job among its array's.
 std::uint32_t status_of(const Job& job) {
   constexpr std::uint32_t kKilled = 9;
   return job.exit_code == 0 && job.state.base != JobBase::complete ? kKilled : job.exit_code;
+}
+
+/// Some tasks have ended more than once, and only their last runs count. Of purged tasks, the sums are all that is left.
+void sum_up_again(ClusterState& state, JobId array) {
+  const model::ArrayPart sum = *state.job(array)->array;
+  std::uint32_t tasks = 0, least = kInfinite32, worst = has_failed_task(state, array) ? sum.worst_status : 0;
+  for (const Job* each : state.with_array(array)) {
+    tasks += each->pending_count();
+    least = std::min(least, status_of(*each));
+    worst = std::max(worst, status_of(*each));
+  }
+  edit_job(state, array, [&](Job& own) {
+    own.array->least_status = tasks < sum.task_count ? std::min(least, sum.least_status) : least;
+    own.array->worst_status = worst;
+  });
 }
 
 void end_of_task(ClusterState& state, const Job& job) {
@@ -45,6 +73,10 @@ void end_of_task(ClusterState& state, const Job& job) {
       own.array->worst_status = first ? status : std::max(status, own.array->worst_status);
       own.array->tasks_ended += tasks;
     });
+    if (const model::ArrayPart& all = *state.job(array)->array; state.follows(Rule::mails_from_records) &&
+                                                                all.tasks_ended > all.task_count &&
+                                                                progress_of_array(state, array).ended)
+      sum_up_again(state, array);
     sum = *state.job(array)->array;
   }
   if (!progress_of_array(state, array).ended) return;
@@ -57,6 +89,7 @@ void end_of_task(ClusterState& state, const Job& job) {
 
 void mail_begin(ClusterState& state, const Job& job) {
   if (!(job.request->mail_type & bit::begin)) return;
+  const auto kept = state.jobs.get(job.id.v);  // edit_job() may replace it
   if (as_one(job)) {
     const Job* own = state.job(job.array->array_job);
     if (own && own->array->task_begun) return;

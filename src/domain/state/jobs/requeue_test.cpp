@@ -148,7 +148,7 @@ TEST(Requeue, a_job_may_start_over_in_any_of_its_partitions) {
   EXPECT_EQ(w.at(id).partition, "all");
   w.run(RequeueJobs{.targets = {{.job = id, .tasks = {}}}});
   w.clean(id);
-  EXPECT_EQ(w.at(id).partition, "all,better");
+  EXPECT_EQ(w.at(id).partition, "better,all");
 }
 
 TEST(Requeue, a_cancelled_job_stays_cancelled) {

@@ -69,12 +69,14 @@ void count_energy(ClusterState& state, const Step& step) {
   edit_job(state, step.job, [&](Job& changed) { changed.steps_energy_j += used_j; });
 }
 
-void wake_waiting(ClusterState& state, JobId id) {
+/// All those are told that have waited only since `all_since`.
+void wake_waiting(ClusterState& state, JobId id, TimeS all_since = {}) {
   const Job* job = state.job(id);
   if (!job || !job->state.running()) return;
   std::vector<std::shared_ptr<const Step>> told;
   state.for_waiting_steps_of(id, [&](const auto& step) {
-    if (told.size() < kTriesPerEnd || state.now - step->start_time >= kOldS) told.push_back(step);
+    const bool is_new = all_since && step->start_time >= all_since;
+    if (told.size() < kTriesPerEnd || is_new || state.now - step->start_time >= kOldS) told.push_back(step);
   });
   for (const auto& step : told) {
     tell_step(state, *step, {.news = Effect::News::try_again});
@@ -219,6 +221,12 @@ void suspend_steps(ClusterState& state, JobId id, bool resume) {
         step.ran_before_suspend_s += state.now - std::max(job.suspend_time, step.start_time);
       }
     });
+}
+
+void wake_after_suspension(ClusterState& state, JobId id, TimeS suspended_at) {
+  if (!state.follows(Rule::wakes_steps_at_resume)) return;
+  wake_waiting(state, id, suspended_at);
+  wake_queued_steps(state, id);
 }
 
 void time_out_steps(ClusterState& state, TimeS unheard_until) {

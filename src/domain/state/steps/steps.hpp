@@ -32,6 +32,8 @@ void tell_missing(ClusterState& state, const model::Node& node, const std::vecto
 
 /// Stops the clocks of the job's steps, or has them go on.
 void suspend_steps(ClusterState& state, JobId job, bool resume);
+/// The job runs again, so the steps that it refused or did not start meanwhile are tried again.
+void wake_after_suspension(ClusterState& state, JobId job, TimeS suspended_at);
 /// Ends the steps of all jobs whose own time limit is over, but those that began before `unheard_until`: see Tick.
 void time_out_steps(ClusterState& state, TimeS unheard_until);
 
