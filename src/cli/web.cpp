@@ -6,12 +6,13 @@
 #include <array>
 
 #include "cli/control.hpp"
+#include "http/tunnel.hpp"
 #include "http_client/client.hpp"
 
 namespace flurm::cli {
 namespace {
 
-constexpr unsigned kFirstTunnelPort = 18080;
+using http::kFirstTunnelPort;
 
 /// One local port for each controller. They share the browser's cookie, so the next one serves after a failure.
 void print_tunnel(const Site& site, std::size_t responding, const std::string& user, const std::string& fragment) {

@@ -13,13 +13,29 @@ using nlohmann::json;
 
 Job job_of_row(const json& row, const std::map<std::string, std::size_t>& columns) {
   const auto text = [&](const char* name) { return row.at(columns.at(name)).get<std::string>(); };
-  const auto number = [&](const char* name) {
-    const json& value = row.at(columns.at(name));
-    return value.is_null() ? 0 : value.get<std::int64_t>();
+  const auto optional = [&](const char* name) -> std::optional<std::int64_t> {
+    const auto column = columns.find(name);
+    if (column == columns.end() || row.at(column->second).is_null()) return std::nullopt;
+    return row.at(column->second).get<std::int64_t>();
   };
-  return {text("label"),         text("name"),          text("user"),         text("partition"), text("state"),
-          text("reason"),        text("nodes"),         number("id"),         number("cpus"),    number("gpus"),
-          number("array_tasks"), number("submit_time"), number("start_time"), number("end_time")};
+  const auto number = [&](const char* name) { return optional(name).value_or(0); };
+  return {text("label"),
+          text("name"),
+          text("user"),
+          text("partition"),
+          text("state"),
+          text("reason"),
+          text("nodes"),
+          number("id"),
+          number("cpus"),
+          number("gpus"),
+          number("array_tasks"),
+          number("submit_time"),
+          number("start_time"),
+          number("end_time"),
+          optional("run_seconds"),
+          optional("left_seconds"),
+          number("counted_at")};
 }
 
 Node node_of_object(const json& node) {
@@ -41,6 +57,7 @@ Result<void> ClusterCopy::receive(std::string_view bytes) {
   constexpr std::string_view kName = "event: ", kData = "\ndata: ";
   std::size_t searched = incomplete_.empty() ? 0 : incomplete_.size() - 1, begin = 0;
   incomplete_ += bytes;
+  received_at_ = std::time(nullptr);
   for (std::size_t end = 0; (end = incomplete_.find("\n\n", searched)) != std::string::npos;
        searched = begin = end + 2) {
     const std::string_view event = std::string_view(incomplete_).substr(begin, end - begin);
@@ -62,6 +79,11 @@ void ClusterCopy::disconnect() {
   is_ready = false;
 }
 
+std::int64_t ClusterCopy::now() const {
+  constexpr std::int64_t kSilenceS = 5;  // the controller sends something every two seconds
+  return std::min<std::int64_t>(std::time(nullptr), received_at_ + (is_ready ? kSilenceS : 0)) + clock_offset_s_;
+}
+
 void ClusterCopy::apply(std::string_view name, std::string_view data) {
   const json event = json::parse(data);
   ++version;
@@ -70,7 +92,7 @@ void ClusterCopy::apply(std::string_view name, std::string_view data) {
     user = event.at("user").is_null() ? "" : event.at("user").get<std::string>();
     is_operator = event.at("operator");
     sees_nodes = event.at("sees_nodes");
-    clock_offset_s = event.at("now").get<std::int64_t>() - std::time(nullptr);
+    clock_offset_s_ = event.at("now").get<std::int64_t>() - std::time(nullptr);
     is_ready = false;
     jobs.clear();
     nodes.clear();

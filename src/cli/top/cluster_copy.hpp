@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,8 @@ struct Job {
   std::string label, name, user, partition, state, reason, nodes;
   std::int64_t id = 0, cpus = 0, gpus = 0, tasks = 0;
   std::int64_t submit_time = 0, start_time = 0, end_time = 0;  ///< 0: none
+  std::optional<std::int64_t> run_s, left_s;
+  std::int64_t counted_at = 0;  ///< when those two held; 0: the job's clock is not running
 
   bool is_pending() const;
   bool is_running() const;
@@ -30,11 +33,12 @@ class ClusterCopy {
   Result<void> receive(std::string_view bytes);
   /// The stream begins again. The jobs and nodes stay until it has.
   void disconnect();
+  /// The controller's time. It stops while the jobs and nodes are old.
+  std::int64_t now() const;
 
   std::string cluster, user;
   bool is_operator = false, sees_nodes = true, is_ready = false;
-  std::int64_t clock_offset_s = 0;  ///< of the controller
-  std::uint64_t version = 0;        ///< grows with each event
+  std::uint64_t version = 0;  ///< grows with each event
   std::map<std::int64_t, Job> jobs;
   std::vector<std::pair<std::string, Node>> nodes;  ///< in the controller's order
 
@@ -42,6 +46,7 @@ class ClusterCopy {
   void apply(std::string_view name, std::string_view data);
 
   std::string incomplete_;
+  std::int64_t clock_offset_s_ = 0, received_at_ = 0;
   std::map<std::string, std::size_t> columns_, node_index_;
 };
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <ctime>
 #include <ranges>
 #include <utility>
 
@@ -56,15 +55,17 @@ Line job_columns(const std::array<std::string, 10>& text, Style state, int width
 }
 
 Line job_row(const Job& job, std::int64_t now, int width) {
-  const std::int64_t since = job.is_pending() || job.start_time == 0 ? job.submit_time : job.start_time;
-  const std::int64_t until = job.is_pending() || job.is_running() ? now : job.end_time;
-  const std::string next = job.is_running() && job.end_time != 0      ? clock_text(job.end_time - now)
+  const std::int64_t passed_s = job.counted_at == 0 ? 0 : now - job.counted_at;
+  const std::string time = job.is_pending() ? clock_text(now - job.submit_time)
+                           : job.run_s      ? clock_text(*job.run_s + passed_s)
+                                            : "";
+  const std::string next = job.left_s                                 ? clock_text(*job.left_s - passed_s)
                            : job.is_pending() && job.start_time > now ? "in " + clock_text(job.start_time - now)
                                                                       : "";
-  return job_columns({job.label, job.name, job.user, job.partition, job.state, std::to_string(job.cpus),
-                      job.gpus == 0 ? "" : std::to_string(job.gpus), clock_text(until - since), next,
-                      job.is_pending() ? job.reason : job.nodes},
-                     style_of(job), width);
+  return job_columns(
+      {job.label, job.name, job.user, job.partition, job.state, std::to_string(job.cpus),
+       job.gpus == 0 ? "" : std::to_string(job.gpus), time, next, job.is_pending() ? job.reason : job.nodes},
+      style_of(job), width);
 }
 
 /// As a terminal would leave it: without color codes, and with only the last state of a progress bar.
@@ -152,7 +153,7 @@ void View::list_jobs(const ClusterCopy& cluster) {
             has_filter))
       continue;
     (job.is_running() ? listed_ : job.is_pending() ? pending : ended).push_back(id);
-    running_ += job.is_running() ? 1 : 0;
+    running_ += job.state == "RUNNING" || job.state == "CONFIGURING" ? 1 : 0;
     pending_ += job.is_pending() ? job.tasks : 0;
   }
   listed_.insert(listed_.end(), pending.begin(), pending.end());
@@ -176,7 +177,7 @@ void View::add_jobs(std::vector<Line>& out, const ClusterCopy& cluster, int widt
       Style::heading));
   const std::size_t end = out.size() + static_cast<std::size_t>(rows);
   for (std::int64_t row = first_job_; row < std::min(count, first_job_ + rows); ++row) {
-    Line line = job_row(job_at(row), std::time(nullptr) + cluster.clock_offset_s, width);
+    Line line = job_row(job_at(row), cluster.now(), width);
     out.push_back(row == selected_row_ ? styled(std::move(line), Style::selected) : std::move(line));
   }
   if (count == 0 && cluster.is_ready)

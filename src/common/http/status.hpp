@@ -11,6 +11,7 @@ constexpr std::string_view reason_phrase(int status) {
       {200, "OK"},
       {202, "Accepted"},
       {204, "No Content"},
+      {303, "See Other"},
       {307, "Temporary Redirect"},
       {400, "Bad Request"},
       {401, "Unauthorized"},

@@ -2,9 +2,11 @@
 // room.
 #include "http_api/api.hpp"
 
+#include "http_api/account_tree.hpp"
 #include "http_api/attempts.hpp"
 #include "http_api/audit.hpp"
 #include "http_api/config_versions.hpp"
+#include "http_api/failover.hpp"
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
 #include "http_api/goodput.hpp"
@@ -30,7 +32,7 @@ namespace {
 constexpr std::size_t kBodyMax = 16 << 10;
 constexpr const char* kEveryAnswer =
     "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
-    "Content-Security-Policy: default-src 'self'; base-uri 'none'; frame-ancestors 'none'\r\n";
+    "Content-Security-Policy: default-src 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 http::Response not_ready() { return refusal(421, "this controller is not ready; try another controller"); }
 
@@ -96,6 +98,9 @@ class Api::Routes {
     if (request.method != method) co_return http::allowing(method, refusal(405, "method not allowed; use " + method));
     if (request.body.size() > kBodyMax) co_return refusal(413, fmt::format("the body exceeds {} bytes", kBodyMax));
 
+    // A form cannot add this header, but no page can choose its Origin.
+    if (route->handle == resume_session && is_from_standby(controller_, request))
+      request.headers["x-flurm-request"] = "1";
     auto identifying = identify(controller_, request);
     Result<Viewer> viewer = co_await identifying;
     if (route->kind != Kind::monitoring && request.headers.contains("cookie") && !facts_().serves)
@@ -133,6 +138,11 @@ class Api::Routes {
   }
 
   static bool knows(std::string_view path) { return find(path); }
+
+  std::string headers_for(const http::Request& request) const {
+    const std::string standbys = request.path.starts_with("/api/") ? "" : standby_sources(controller_, request);
+    return fmt::format("{}{}{}\r\n", kEveryAnswer, standbys.empty() ? "" : "; connect-src 'self'", standbys);
+  }
 
   void record_trends() { trend_timer_.start(0); }
 
@@ -221,6 +231,8 @@ class Api::Routes {
         {"/api/trends", view_cluster, present, Kind::monitoring, trend_points},
         {"/api/sign-in/links", use_own_credentials, present, Kind::order, nullptr, create_link},
         {"/api/sign-in", check_health, present, Kind::order, nullptr, sign_in},
+        {"/api/standby", check_health, present, Kind::query, nullptr, prove_standby},
+        {"/api/resume-session", check_health, present, Kind::order, nullptr, resume_session},
         {"/api/sign-out", use_own_credentials, present, Kind::order, nullptr, sign_out},
         {"/api/sign-out/all", use_own_credentials, present, Kind::order, nullptr, sign_out},
         {"/api/sign-out/user", act_for_user, present, Kind::order, nullptr, sign_out_user},
@@ -342,7 +354,9 @@ class Api::Routes {
     return asked.answer(goodput_report(asked, names, io::now()));
   }
   static http::Response accounts(Routes&, const Asked& asked) {
-    return asked.answer(account_list(*asked.state, asked.viewer));
+    const auto unlisted = asked.number("unlisted", 0, 0, 1);
+    return unlisted ? asked.answer(account_list(*asked.state, asked.viewer, *unlisted != 0))
+                    : refusal(unlisted.error());
   }
   static http::Response federation(Routes&, const Asked& asked) {
     return asked.answer(federation_status(*asked.state, asked.viewer));
@@ -356,8 +370,9 @@ class Api::Routes {
   static http::Response one_job(Routes&, const Asked& asked) {
     const auto job = find_job(*asked.state, asked.viewer, asked.subject);
     if (!job) return refusal(job.error());
-    const bool may_change = asked.viewer.may(Action::manage_job, **job);
-    return asked.answer(job_details(*asked.state, **job).set("may_change", may_change));
+    return asked.answer(job_details(*asked.state, **job)
+                            .set("may_change", asked.viewer.may(Action::manage_job, **job))
+                            .set("may_release", may_release(*asked.state, asked.viewer, **job)));
   }
   static http::Response script(Routes&, const Asked& asked) { return job_script(asked); }
   static http::Response job_attempts(Routes&, const Asked& asked) {
@@ -428,8 +443,9 @@ void Api::record_trends() { routes_->record_trends(); }
 void Api::stop() { routes_->stop(); }
 
 io::Task<http::Response> Api::answer(http::Request request, Port port) {
+  const std::string headers = routes_->headers_for(request);
   http::Response response = co_await routes_->answer(std::move(request), port);
-  response.headers += kEveryAnswer;
+  response.headers += headers;
   co_return response;
 }
 

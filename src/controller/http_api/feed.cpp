@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "base/time_zone.hpp"
+#include "http_api/failover.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "replica/leader_proxy.hpp"
@@ -12,7 +13,7 @@
 namespace flurm::api {
 namespace {
 
-constexpr std::uint64_t kEventMs = 1000, kPublishMs = 500, kSignOfLifeMs = 10'000, kRightsMs = 5000;
+constexpr std::uint64_t kEventMs = 1000, kPublishMs = 500, kSignOfLifeMs = 2000, kRightsMs = 5000;
 /// A browser reads an event in one go, and should stay usable meanwhile.
 constexpr std::size_t kRowsPerEvent = 5000;
 /// These fill a screen, and are sent before the rest of a long queue is encoded.
@@ -53,17 +54,28 @@ std::string differences(const State& from, const State& to, const Viewer& viewer
       }
     });
   flush("nodes");
+  ctld::LargestNodes largest_before, largest_after;
   PersistentMap<model::Job>::diff(from.jobs, to.jobs, [&](std::uint64_t id, const auto& before, const auto& after) {
     const bool was_shown = before && viewer.sees(*before);
     if (!after || !viewer.sees(*after)) {
       if (was_shown) gone.add(id);
-    } else if (const Json now = job_row(to, *after); !was_shown || now != job_row(from, *before)) {
+    } else if (const Json now = job_row(to, *after, largest_after);
+               !was_shown || now != job_row(from, *before, largest_before)) {
       changed.add(now);
       if (++rows % kRowsPerEvent == 0) flush("jobs");
     }
   });
   flush("jobs");
   return out;
+}
+
+/// Those in which the viewer may manage other users' jobs as a coordinator.
+Json coordinated_accounts(const State& state, const Viewer& viewer) {
+  Json list = Json::list();
+  if (!viewer.is_known() || viewer.is_operator()) return list;
+  for (const auto& [name, is_direct] : acct::coordinated(*state.books, viewer.name))
+    if (viewer.may(Action::manage_job, {.account = name})) list.add(name);
+  return list;
 }
 
 ctld::Replica::Snapshot with_first_jobs(const State& state) {
@@ -95,6 +107,8 @@ struct Feed::Stream {
                               .set("user", viewer.is_known() ? std::optional(viewer.name) : std::nullopt)
                               .set("operator", viewer.is_operator())
                               .set("administrator", viewer.may(Action::change_cluster))
+                              .set("coordinates", coordinated_accounts(*controller.replica.snapshot(), viewer))
+                              .set("standbys", standbys_json(controller, viewer, request))
                               .set("time_zone", time_zone_name())
                               .set("utc_offset", kLocalZone.split(io::now()).tm_gmtoff)
                               .set("proxied", viewer.proof == Proof::proxy)

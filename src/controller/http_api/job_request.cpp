@@ -16,12 +16,25 @@ std::string gres_items(std::string_view list, std::string_view prefix) {
   return items;
 }
 
-/// As options of sbatch, with the defaults that the controller has filled in.
+/// Users copy the options into a shell, which would act on the operators of a constraint or a dependency.
+std::string shell_word(const std::string& value) {
+  const auto is_plain = [](unsigned char each) {
+    return std::isalnum(each) != 0 || std::string_view("_-+.,:/@%=[]").contains(static_cast<char>(each));
+  };
+  if (std::ranges::all_of(value, is_plain)) return value;
+  std::string word = "'";
+  for (const char each : value) word += each == '\'' ? "'\\''" : std::string(1, each);
+  return word + "'";
+}
+
+/// As options of sbatch, with the defaults that the controller has filled in. Empty for a record of accounting, whose
+/// totals cannot tell tasks from CPUs per task, or GPUs per job from those per node.
 std::string options_text(const State& state, const model::Job& job) {
+  if (is_from_accounting(state, job)) return "";
   const model::JobRequest& r = *job.request;
   std::string text;
   const auto add = [&](std::string_view name, const std::string& value) {
-    if (!value.empty()) text += fmt::format("{}--{}={}", text.empty() ? "" : " ", name, value);
+    if (!value.empty()) text += fmt::format("{}--{}={}", text.empty() ? "" : " ", name, shell_word(value));
   };
   const auto count = [](std::uint32_t value, std::uint32_t unset) {
     return value > 1 && value < unset ? std::to_string(value) : "";
@@ -87,6 +100,7 @@ void add_request(Report& report, const State& state, const Viewer& viewer, const
   const std::string errors = request.std_err.empty() ? output : output_path(job, request.std_err);
   Json json = Json::object();
   report.text += "\nRequest\n";
+  if (is_from_accounting(state, job)) report.text += "  Accounting does not keep the options of a job.\n";
   for (const auto& [key, title, value] : {std::tuple{"options", "Options", options_text(state, job)},
                                           {"submit_line", "Submitted as", request.submit_line.str()},
                                           {"command", "Command", request.command.str()},

@@ -113,10 +113,10 @@ Report report_on(const Asked& asked, const UserJobs& jobs, const std::vector<Pen
       jobs.failed.empty() ? "" : fmt::format("; {} failed recently", jobs.failed.size()));
   Report out{Json::object().set("summary", summary), printable(summary) + "\n"};
   out.json.set("running", listed(out, state, "Running", jobs.running, [&](const model::Job& job) {
-                 const std::string left =
-                     time_limit_of(state, job) ? ", " + span_text(job.end_time - now) + " left" : "";
-                 return fmt::format("{} on {}{}", span_text(job.run_time(now)),
-                                    job.allocation ? job.allocation->nodes : "", left);
+                 const auto left_s = time_left_of(state, job, now);
+                 return fmt::format(
+                     "{} on {}{}{}", span_text(job.run_time(now)), job.allocation ? job.allocation->nodes : "",
+                     left_s ? ", " + span_text(*left_s) + " left" : "", job.state.suspended() ? ", suspended" : "");
                }));
   out.json.set("pending", pending_groups(out, asked, groups, now));
   out.json.set("failed", listed(out, state, "Failed", jobs.failed,

@@ -76,9 +76,7 @@ model::JobRequest recorded_request(const State& state, UserNames& names, const w
   request.pn_min_memory = record.req_mem;
   if (asked[gpu_tres] != 0) request.tres_per_job = fmt::format("gres:gpu:{}", asked[gpu_tres]);
   request.work_dir = record.work_dir;
-  request.features = record.constraints;
   request.submit_line = record.submit_line;
-  request.shared = kNoVal16;
   request.batch = record.steps.empty() ? record.submit_line.contains("sbatch") : batch_step_of(record) != nullptr;
   request.std_in = record.std_in;
   request.std_out = record.std_out;
@@ -116,6 +114,7 @@ Json recorded_steps(const wire::JobRec& record) {
                   .set("nodes", step.nodes)
                   .set("start_time", step.start)
                   .set("end_time", step.end)
+                  .set("run_seconds", step.elapsed)
                   .set("cpu_seconds", step_cpu_us(step) / 1'000'000)
                   .set("memory_mib", step_node_memory(step) >> 20));
   return steps;
@@ -147,7 +146,9 @@ model::Job job_of_record(const State& state, UserNames& names, const wire::JobRe
   job.restart_count = record.restart_cnt;
   if (measured(record.tres_alloc_str, acct::tres_cpu) == 0 || !record.start || record.start.v == kNoVal32) return job;
   job.start_time = record.start;
-  job.suspend_time = record.start + std::int64_t{record.suspended};  // run_time() counts from here
+  // With these, run_time() is the Elapsed of sacct.
+  job.ran_before_suspend_s = record.elapsed;
+  job.suspend_time = record.end ? record.end : io::now();
   job.allocation = std::make_shared<const model::Allocation>(recorded_allocation(record, gpu_tres));
   job.derived_exit_code = record.derived_ec;
   if (const wire::StepRec* batch = batch_step_of(record)) job.batch_host = batch->nodes;
@@ -191,7 +192,7 @@ Json past_job_json(const State& state, const Viewer& viewer, const PastJob& past
   const auto& [record, job] = past;
   return Json::object()
       .set("job", job_json(state, job))
-      .set("exit_code", job.state.ended() ? std::optional(exit_code_text(job.exit_code)) : std::nullopt)
+      .set("exit_code", exit_code_of(job))
       .set("work_dir", viewer.may(Action::view_job_paths) ? record.work_dir : "")
       .set("step_count", record.steps.size())
       .set("steps", recorded_steps(record));

@@ -3,7 +3,6 @@
 
 #include <set>
 
-#include "acct/fair_share.hpp"
 #include "acct/limit_reason.hpp"
 #include "base/numbers.hpp"
 #include "base/time_zone.hpp"
@@ -12,41 +11,74 @@
 #include "fmt/chrono.h"
 #include "model/divided_devices.hpp"
 #include "model/tres.hpp"
+#include "translate/info.hpp"
 #include "translate/reservation.hpp"
+#include "translate/tres.hpp"
 
 namespace flurm::api {
 namespace {
 
 using model::Job;
 
+/// What Slurm's commands show of a job beyond its stored fields.
+struct ShownJob {
+  std::string qos, partition, nodes;
+  std::uint64_t node_count = 0, cpus = 0;
+  std::uint32_t time_limit = kNoVal32;
+  TimeS start_time;
+};
+
+/// The queue's jobs are shown by the code that responds to squeue. A record of accounting has its final values.
+ShownJob shown_job(const State& state, const Job& job, const model::Amounts& amounts, ctld::LargestNodes* largest) {
+  if (is_from_accounting(state, job))
+    return {job.request->qos.str(), job.partition, job.allocation ? job.allocation->nodes : "",
+            amounts.nodes,          amounts.cpus,  job.time_limit,
+            job.start_time};
+  wire::JobInfo info = ctld::job_info(state, job, 0, nullptr, largest);
+  const bool has_never_run = job.state.ended() && !job.allocation && !job.state.has(model::job_flag::revoked);
+  return {std::move(info.qos),
+          std::move(info.partition),
+          std::move(job.allocation ? info.nodes : info.sched_nodes),
+          info.num_nodes,
+          info.num_cpus,
+          info.time_limit,
+          has_never_run ? TimeS{} : info.start_time};
+}
+
 /// The one description of a job's fields: `field(name, value)` for each.
 template <class Field>
-void describe(const State& state, const Job& job, Field field) {
+void describe(const State& state, const Job& job, TimeS now, ctld::LargestNodes* largest, Field field) {
   const model::JobRequest& request = *job.request;
   const bool waits = job.state.pending();
   const model::Amounts amounts =
-      job.allocation ? model::held_amounts(job) : model::asked_amounts(request, state.settings.gres_types);
-  const auto limit = time_limit_of(state, job);
+      job.allocation ? model::held_amounts(job)
+                     : model::asked_amounts(request, state.settings.gres_types,
+                                            model::memory_of_a_node(ctld::partition_of(state, job), state.nodes));
+  const ShownJob shown = shown_job(state, job, amounts, largest);
+  const auto limit = shown.time_limit < kNoVal32 ? std::optional(shown.time_limit) : std::nullopt;
   field("id", job.id.v);
   field("label", job_label(job));
   field("name", request.name);
   field("user", request.user_name.empty() ? std::to_string(request.user_id) : request.user_name);
   field("account", request.account);
-  field("qos", request.qos);
-  field("partition", job.partition);
+  field("qos", shown.qos);
+  field("partition", shown.partition);
   field("state", model::job_state_name(job.state));
   field("reason", acct::reason_name(job.reason));
   field("held", waits && job.priority == 0);
   field("array_tasks", job.pending_count());
-  field("node_count", amounts.nodes);
-  field("cpus", amounts.cpus);
+  field("node_count", shown.node_count);
+  field("cpus", shown.cpus);
   field("memory_mib", amounts.memory_mib);
   field("gpus", model::gres_count(amounts.gres, "gpu"));
   field("time_limit_minutes", limit);
   field("submit_time", job.submit_time);
-  field("start_time", job.start_time);
+  field("start_time", shown.start_time);
   field("end_time", !waits && (limit || job.state.ended()) ? job.end_time : TimeS{});
-  field("nodes", job.allocation ? job.allocation->nodes : job.sched_nodes);
+  field("nodes", shown.nodes);
+  field("run_seconds", std::max<std::int64_t>(job.run_time(now), 0));
+  field("left_seconds", time_left_of(state, job, now));
+  field("counted_at", job.state.running() ? now : TimeS{});
 }
 
 std::tm local_parts(TimeS time) {
@@ -126,6 +158,10 @@ std::string exit_code_text(std::uint32_t status) {
   return (status & 0x7f) != 0 ? fmt::format("0:{}", status & 0x7f) : fmt::format("{}:0", status >> 8 & 0xff);
 }
 
+std::optional<std::string> exit_code_of(const Job& job) {
+  return job.state.ended() ? std::optional(exit_code_text(job.exit_code)) : std::nullopt;
+}
+
 Result<JobLabel> parse_label(std::string_view label) {
   const std::size_t mark = label.find_first_of("_+");
   const bool has_part = mark != label.npos && !label.substr(mark).starts_with("_[") && label.substr(mark) != "_*";
@@ -158,6 +194,17 @@ std::optional<std::uint32_t> time_limit_of(const State& state, const Job& job) {
   const model::Partition* partition = job.time_limit == kNoVal32 ? state.partition(job.partition) : nullptr;
   const std::uint32_t minutes = partition ? model::time_limit_in(job, *partition) : job.time_limit;
   return minutes < kNoVal32 ? std::optional(minutes) : std::nullopt;
+}
+
+std::optional<std::int64_t> time_left_of(const State& state, const Job& job, TimeS now) {
+  const auto limit = has_live_usage(job) ? time_limit_of(state, job) : std::nullopt;
+  if (!limit) return std::nullopt;
+  return std::max<std::int64_t>(std::int64_t{*limit} * 60 - job.run_time(now), 0);
+}
+
+bool is_from_accounting(const State& state, const Job& job) {
+  const Job* queued = state.job(job.id);
+  return !queued || queued->request != job.request;
 }
 
 std::string_view node_state(const model::Node& node) {
@@ -195,15 +242,16 @@ Load load_of(const State& state, const model::Node& node) {
   return load;
 }
 
-Json job_json(const State& state, const Job& job) {
+Json job_json(const State& state, const Job& job, ctld::LargestNodes* largest) {
   Json out = Json::object();
-  describe(state, job, [&](std::string_view name, const auto& value) { out.set(name, value); });
+  describe(state, job, io::now(), largest, [&](std::string_view name, const auto& value) { out.set(name, value); });
   return out;
 }
 
-Json job_row(const State& state, const Job& job) {
+Json job_row(const State& state, const Job& job, ctld::LargestNodes& largest) {
+  const TimeS counted_at = job.state.running() ? std::max(job.start_time, job.suspend_time) : state.now;
   Json out = Json::list();
-  describe(state, job, [&](std::string_view, const auto& value) { out.add(value); });
+  describe(state, job, counted_at, &largest, [&](std::string_view, const auto& value) { out.add(value); });
   return out;
 }
 
@@ -211,7 +259,7 @@ Json job_columns() {
   Json out = Json::list();
   Job any;
   any.request = std::make_shared<const model::JobRequest>();
-  describe({}, any, [&](std::string_view name, const auto&) { out.add(name); });
+  describe({}, any, {}, nullptr, [&](std::string_view name, const auto&) { out.add(name); });
   return out;
 }
 
@@ -235,7 +283,7 @@ Json job_details(const State& state, const Job& job) {
                        .set("cpus", share.cpus)
                        .set("memory_mib", share.memory_mib)
                        .set("gpus", gpus_of(share)));
-  return job_json(state, job).set("steps", steps).set("allocation", shares);
+  return job_json(state, job).set("exit_code", exit_code_of(job)).set("steps", steps).set("allocation", shares);
 }
 
 Json node_json(const State& state, const model::Node& node) {
@@ -291,8 +339,9 @@ Result<Report> job_list(const State& state, const Viewer& viewer, const std::map
     return true;
   });
   Report out{Json::list(), ""};
+  ctld::LargestNodes largest;
   for (std::size_t i = 0; i < std::min<std::size_t>(found.size(), filter.limit); ++i)
-    out.json.add(job_json(state, *found[found.size() - 1 - i]));
+    out.json.add(job_json(state, *found[found.size() - 1 - i], &largest));
   return out;
 }
 
@@ -311,30 +360,6 @@ Report node_list(const State& state) {
                             part(&Load::gpus), node->jobs.size(), printable(node->reason));
     return true;
   });
-  return out;
-}
-
-Report account_list(const State& state, const Viewer& viewer) {
-  const auto& rows = state.books->assocs().rows();
-  std::set<std::string> own;
-  for (const auto& [id, assoc] : rows)
-    if (!assoc->deleted && viewer.is_known() && assoc->user == viewer.name) own.insert(assoc->account);
-  const auto shares = acct::fair_shares(*state.books, state.assoc_usage, state.settings.priority);
-  Report out{Json::list(), ""};
-  for (const auto& [id, assoc] : rows) {
-    if (assoc->deleted || !assoc->user.empty()) continue;
-    const policy::Target account{.uid = own.contains(assoc->account) ? viewer.uid : kNoVal32,
-                                 .account = assoc->account};
-    if (!viewer.may(Action::view_usage, account)) continue;
-    if (!own.contains(assoc->account) && !viewer.may(Action::view_accounts, account)) continue;
-    const acct::Usage* usage = state.assoc_usage.find(id);
-    const auto share = assoc->parent_id == 0 ? acct::FairShare{.shares_norm = 1, .usage_norm = 1} : *shares.find(id);
-    out.json.add(Json::object()
-                     .set("name", assoc->account)
-                     .set("billed_hours", usage ? usage->raw / 3600 : 0.0)
-                     .set("usage", share.usage_norm)
-                     .set("shares", share.shares_norm));
-  }
   return out;
 }
 

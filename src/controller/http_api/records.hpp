@@ -7,6 +7,7 @@
 #include "base/utf8.hpp"
 #include "http_api/json.hpp"
 #include "http_api/viewer.hpp"
+#include "translate/largest_nodes.hpp"
 
 namespace flurm::api {
 
@@ -23,6 +24,8 @@ inline std::int64_t gpus_of(const model::NodeShare& share) {
 std::uint64_t most_node_memory_mib(const model::Allocation& allocation);
 /// "CODE:SIGNAL", as in sacct.
 std::string exit_code_text(std::uint32_t wait_status);
+/// None unless the job has ended.
+std::optional<std::string> exit_code_of(const model::Job& job);
 inline bool has_live_usage(const model::Job& job) {
   return job.allocation && (job.state.running() || job.state.suspended());
 }
@@ -37,6 +40,10 @@ Result<JobLabel> parse_label(std::string_view label);
 Result<const model::Job*> find_job(const State& state, const Viewer& viewer, std::string_view label);
 /// Minutes; none: it has no limit.
 std::optional<std::uint32_t> time_limit_of(const State& state, const model::Job& job);
+/// Seconds, as in squeue; none unless the job is running or suspended, and has a limit.
+std::optional<std::int64_t> time_left_of(const State& state, const model::Job& job, TimeS now);
+/// Whether job_of_record() has made it. Such a job has only a part of its request.
+bool is_from_accounting(const State& state, const model::Job& job);
 
 /// One word of kNodeStates.
 std::string_view node_state(const model::Node& node);
@@ -45,11 +52,13 @@ inline constexpr std::string_view kNodeStates[] = {"idle", "mixed",        "allo
 Load capacity_of(const State& state, const model::Node& node);
 Load load_of(const State& state, const model::Node& node);
 
-Json job_json(const State& state, const model::Job& job);
+/// `largest`: shared by the jobs of a list.
+Json job_json(const State& state, const model::Job& job, ctld::LargestNodes* largest = nullptr);
 /// The same with its steps and its share of each node.
 Json job_details(const State& state, const model::Job& job);
-/// The values of job_json() alone, and their names.
-Json job_row(const State& state, const model::Job& job);
+/// The values of job_json() alone, and their names. A running job's times are those of its start or resumption, so that
+/// its row does not change by itself.
+Json job_row(const State& state, const model::Job& job, ctld::LargestNodes& largest);
 Json job_columns();
 Json node_json(const State& state, const model::Node& node);
 
@@ -58,8 +67,6 @@ Result<Report> job_list(const State& state, const Viewer& viewer, const std::map
 Report node_list(const State& state);
 /// Errors: invalid_node_name.
 Result<Report> node_details(const State& state, const Viewer& viewer, std::string_view name);
-/// What accounts have used, as fair share counts it.
-Report account_list(const State& state, const Viewer& viewer);
 
 /// "2026-01-31 10:00:00"
 std::string local_time_text(TimeS time);

@@ -4,11 +4,10 @@
 #include <set>
 
 #include "base/numbers.hpp"
-#include "conf/lines.hpp"
 #include "handlers/audit/request_audit.hpp"
 #include "http_api/arguments.hpp"
+#include "http_api/secret.hpp"
 #include "io/await.hpp"
-#include "io/random.hpp"
 #include "io/worker.hpp"
 #include "replica/leader_proxy.hpp"
 #include "state/rules.hpp"
@@ -21,59 +20,10 @@ using SignInAction = state::ChangeSignIns::Action;
 constexpr std::uint32_t kLinkLifetimeS = 300;
 constexpr std::string_view kInvalidLink = "this link has expired or was already used; run 'flurm web' for a new one";
 
-std::string hexadecimal(std::string_view bytes) {
-  std::string text;
-  for (const char byte : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-  return text;
-}
-
 std::string digest_of_name(const std::string& name) { return hexadecimal(cluster::digest(name).substr(0, 16)); }
 
 std::string digest_of_account(const auth::User& user, auth::Standing standing) {
   return digest_of_name(fmt::format("{}:{}", standing.is_locked, user.shell));
-}
-
-/// "UID.RANDOM-ACCOUNT_DIGEST.NAME_DIGEST", of a link or a session. The stored digest covers all parts, so a client
-/// cannot change one, and the check needs no particular state format.
-struct Secret {
-  std::string text;
-
-  static Secret make(const SignInOwner& owner) {
-    return {fmt::format("{}.{}-{}.{}", owner.uid, hexadecimal(io::random_bytes(16)), owner.account_digest,
-                        owner.name_digest)};
-  }
-  std::uint32_t uid() const { return as_number<std::uint32_t>(text.substr(0, text.find('.'))).value_or(kNoVal32); }
-  SignInOwner owner() const {
-    if (std::ranges::count(text, '.') != 2) return {.uid = uid()};
-    const std::size_t dash = text.find('-'), dot = text.rfind('.');
-    return {uid(), text.substr(dot + 1), dash < dot ? text.substr(dash + 1, dot - dash - 1) : ""};
-  }
-  std::string digest() const { return hexadecimal(cluster::digest(text)); }
-  bool is_among(const State& state, std::vector<state::SignIn> state::UserSignIns::* kind) const {
-    const state::UserSignIns* own = state.sign_ins.find(uid());
-    return own != nullptr && state::is_valid(own->*kind, digest(), io::now());
-  }
-};
-
-/// Tunnels to several clusters share the cookies of localhost.
-std::string cookie_prefix(const ctld::Controller& c) {
-  return "flurm-" + hexadecimal(cluster::digest(c.config->cluster_name)).substr(0, 8) + "=";
-}
-
-Secret cookie_of(const ctld::Controller& c, const http::Request& request) {
-  for (const std::string_view each : conf::split_list(header_of(request, "cookie"), ";, "))
-    if (each.starts_with("flurm-") && each.starts_with(cookie_prefix(c)))
-      return {std::string(each.substr(each.find('=') + 1))};
-  return {};
-}
-
-/// Without Path, a browser sends it to the API's directory, wherever a proxy has put that.
-http::Response with_cookie(const ctld::Controller& c, const http::Request& request, const Secret& session) {
-  const bool is_secure = request.is_encrypted || header_of(request, "origin").starts_with("https:");
-  http::Response response = done();
-  response.headers = fmt::format("Set-Cookie: {}{}; Max-Age={}; HttpOnly; SameSite=Strict{}\r\n", cookie_prefix(c),
-                                 session.text, session.text.empty() ? 0 : c.web.session_s, is_secure ? "; Secure" : "");
-  return response;
 }
 
 io::Task<Result<void>> commit_sign_ins(ctld::Controller& c, state::audit::Origin origin, state::ChangeSignIns command) {

@@ -3,10 +3,12 @@
 
 #include <csignal>
 
+#include "base/words.hpp"
 #include "codec/unpack.hpp"
 #include "handlers/audit/request_audit.hpp"
 #include "handlers/request_table.hpp"
 #include "http_api/arguments.hpp"
+#include "state/commands/handlers.hpp"
 #include "state/nodes/node_selection.hpp"
 #include "translate/reservation.hpp"
 #include "wire/msg/job_control.hpp"
@@ -44,8 +46,12 @@ Errc code_of(const ctld::Answer& answer) {
   }
   const auto parts = codec::unpack<wire::JobArrayResponse>(answer.body, kOrderVersion);
   if (!parts) return Errc::error;
+  // Tasks that have ended do not make the change of an array's other tasks a failure.
+  const bool has_effect = std::ranges::count(parts->tasks, 0U, &wire::JobArrayResponseTask::error_code) != 0;
   for (const wire::JobArrayResponseTask& each : parts->tasks)
-    if (each.error_code != 0) return static_cast<Errc>(each.error_code);
+    if (const auto code = static_cast<Errc>(each.error_code);
+        code != Errc::success && !(has_effect && code == Errc::job_finished))
+      return code;
   return Errc::success;
 }
 
@@ -75,7 +81,7 @@ Result<rpc::Request> node_update(const Asked& asked) {
   update->node_state = model::node_flag::resume;
   if (asked.request.path.ends_with("/drain")) {
     update->node_state = model::node_flag::drain;
-    update->reason = printable(arguments.text("reason"));
+    update->reason = printable(trimmed(arguments.text("reason"), " \t\r\n"));
     if (update->reason->empty() || update->reason->size() > kReasonMax)
       return fail(Errc::einval, "a reason of 1 to {} bytes is required", kReasonMax);
   }
@@ -113,6 +119,15 @@ io::Task<http::Response> change_job(ctld::Controller& controller, const Asked& a
   auto answering = dispatch_for(controller, asked, request_for(path.substr(path.rfind('/') + 1), asked.subject));
   const ctld::Answer answer = co_await answering;
   co_return outcome_of(answer);
+}
+
+bool may_release(const State& state, const Viewer& viewer, const model::Job& job) {
+  if (!job.state.pending() || job.priority != 0 || !viewer.may(Action::manage_job, job)) return false;
+  state::UpdateJobs release{
+      .targets = {{.job = job.id}}, .uid = viewer.uid, .by_operator = viewer.may(Action::overrule_job)};
+  release.priority = kInfinite32;
+  State trial = state;
+  return state::apply_to(trial, release).code != Errc::access_denied;
 }
 
 io::Task<http::Response> change_node(ctld::Controller& controller, const Asked& asked) {

@@ -10,4 +10,7 @@ io::Task<http::Response> change_job(ctld::Controller& controller, const Asked& a
 io::Task<http::Response> change_node(ctld::Controller& controller, const Asked& asked);
 io::Task<http::Response> reservation_list(ctld::Controller& controller, const Asked& asked);
 
+/// Whether the job is held, and the viewer could release it. This is tried on a copy of the state. Any thread.
+bool may_release(const State& state, const Viewer& viewer, const model::Job& job);
+
 }  // namespace flurm::api

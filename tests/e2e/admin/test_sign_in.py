@@ -1,5 +1,6 @@
 """Links of `flurm web`, session cookies, and users whom a trusted proxy names."""
 
+import http.client
 import os
 import shutil
 import tempfile
@@ -9,7 +10,7 @@ from unittest import mock
 
 from harness import runner
 from harness.cluster import is_root, wait_for
-from harness.observed import SAME_SITE, Observed, ours_only
+from harness.observed import SAME_SITE, Observed, events, ours_only
 
 SECRET = "0123456789abcdef"
 
@@ -91,6 +92,51 @@ class Sessions(unittest.TestCase):
         c.ask("/api/sign-in", {}, "POST", 403, body={"link": c.link()})
         c.ask("/api/sign-in/links", session, "POST", 403)
         c.ask(f"/api/jobs/{job}/cancel", session, "POST")
+
+    def standbys(self, headers):
+        with self.c.open("/api/events", headers) as stream:
+            return next(events(stream))[1]["standbys"]
+
+    def resume(self, ticket, controller=2, origin=None):
+        """As a browser posts the form. Returns the status and the cookie."""
+        connection = http.client.HTTPConnection(f"127.0.0.{controller}", self.c.port, timeout=60)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/api/resume-session", "ticket=" + ticket,
+                           {"Origin": origin or f"http://127.0.0.1:{self.c.port}"})
+        response = connection.getresponse()
+        return response.status, response.headers.get("Set-Cookie", "").split(";")[0]
+
+    def test_a_ticket_carries_a_session_to_one_controller(self):
+        c, session = self.c, self.c.session("daemon")
+        cookie = session["Cookie"].split("; ")[1]
+        second, third = self.standbys(session)
+        self.assertEqual([each["origin"] for each in (second, third)], [f"http://127.0.0.{i}:{c.port}" for i in (2, 3)])
+        self.assertEqual(self.resume(second["ticket"]), (303, cookie))
+        for ticket in (third["ticket"], second["challenge"], second["proof"], "", "1.", "1." + "z" * 40, cookie[15:]):
+            self.assertEqual(self.resume(ticket), (303, ""), ticket)
+        self.assertEqual(status(c, {"Cookie": cookie[:15] + second["ticket"]}), 401)
+        for origin in ("http://elsewhere.example", "null", "http://127.0.0.1:1", f"https://127.0.0.1:{c.port}"):
+            self.assertEqual(self.resume(second["ticket"], origin=origin), (403, ""), origin)
+        c.ask("/api/sign-out", session, "POST")
+        self.assertEqual(self.resume(second["ticket"]), (303, ""))
+        for name in ("ctl1", "ctl2"):
+            for secret in (cookie[15:], second["ticket"]):
+                self.assertNotIn(secret, c.log(name))
+
+    def test_only_the_named_controller_answers_a_challenge_and_only_to_the_others(self):
+        c, (second, _) = self.c, self.standbys(self.c.session("daemon"))
+        path = "/api/standby?challenge=" + second["challenge"]
+        self.assertEqual([c.ask(path, controller=each)["proof"] for each in (1, 2, 3)], ["", second["proof"], ""])
+        for origin, is_allowed in ((f"http://127.0.0.1:{c.port}", True), ("http://elsewhere.example", False)):
+            with c.open(path, {"Origin": origin}, controller=2) as response:
+                self.assertEqual(response.headers["Access-Control-Allow-Origin"], origin if is_allowed else None)
+                self.assertNotIn("Access-Control-Allow-Credentials", response.headers)
+
+    def test_tickets_are_only_for_sessions_at_a_controllers_own_address(self):
+        c, session = self.c, self.c.session("daemon")
+        self.assertEqual(self.standbys(session | {"Host": f"portal.example:{c.port}"}), [])
+        for headers in ({}, c.token("bin") | session, session | {"Host": "localhost:18080"}):
+            self.assertEqual([each["ticket"] for each in self.standbys(headers)], ["", ""])
 
     def test_a_proxy_is_not_trusted_by_default(self):
         basic = {"Authorization": "Basic YTpi"}
