@@ -3,22 +3,10 @@ import assert from 'node:assert/strict';
 import {writeFileSync} from 'node:fs';
 import {connect, createServer} from 'node:net';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {PAGE_URL, run, withPage} from './browser.js';
+import {PAGE_URL, linkOf, run, runAs, signIn, submitAs, withPage} from './browser.js';
 
-const {FLURM, HTTP_PORT, DBD_PID} = process.env, MARKUP = '<img src=x onerror=alert(1)>';
-const runAs = (user, ...words) => run('runuser', '-u', user, '--', ...words);
-const submitAs = (user, ...words) => runAs(user, 'sbatch', '--parsable', ...words);
-const linkOf = (user, ...options) => runAs(user, FLURM, 'web', ...options).match(/http\S+/)[0];
+const {HTTP_PORT, DBD_PID} = process.env, MARKUP = '<img src=x onerror=alert(1)>';
 const askController = async (host, path) => (await fetch(`http://${host}:${HTTP_PORT}${path}`)).text();
-
-async function signIn(page, user, view, link = linkOf(user)) {
-  const switchUsers = dialog => dialog.accept();
-  page.on('dialog', switchUsers);
-  await page.goto(link);
-  await page.getByRole('button', {name: `Sign out ${user}`}).waitFor();
-  page.off('dialog', switchUsers);
-  await page.evaluate(hash => location.hash = hash, view);
-}
 
 // A load balancer, which uses the leader until that fails.
 const controllers = [];

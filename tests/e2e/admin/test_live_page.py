@@ -1,6 +1,8 @@
 """The web UI: clusters for the scripts in tests/web_ui, which drive Chromium with Playwright."""
 
 import os
+import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -8,15 +10,19 @@ import unittest
 from unittest import mock
 
 from harness import runner
-from harness.observed import ROOT, Observed, ObservedWithAccounting, ours_only
+from harness.cluster import wait_for
+from harness.devices import Driver, GpuSite
+from harness.observed import ROOT, Observed, ObservedWithAccounting, ours_only, read
 from harness.ports import free_port
 
 FOLDER = os.path.join(ROOT, "tests/web_ui")
+HAPROXY = shutil.which("haproxy", path="/usr/sbin:/usr/bin")
+LONG_IDS = "FirstJobId=12345670\n"
 
 
 def browse(c, script, **variables):
     variables |= {"CHROMIUM": shutil.which("chromium"), "FLURM": c.bin + "/flurm"}
-    print(c.run("node", f"{FOLDER}/{script}.test.js", timeout=500, env=variables))
+    print(c.run("node", f"{FOLDER}/{script}.test.js", timeout=900, env=variables))
 
 
 @ours_only
@@ -36,6 +42,51 @@ class Page(unittest.TestCase):
         conf = "PrivateData=jobs,reservations\nMinJobAge=2\nJobAcctGatherFrequency=1\n"
         with ObservedWithAccounting(2, conf, ours=True, controllers=3) as c:
             browse(c, "signed_in", PAGE_URL=url, HTTP_PORT=str(c.port), DBD_PID=str(c.pid("flurmdbd")))
+
+    def test_jobs(self):
+        with Observed(2, LONG_IDS) as c:
+            browse(c, "jobs", PAGE_URL=f"http://127.0.0.1:{c.port}/")
+
+    def browse_accounting(self, slurmdbd):
+        conf = LONG_IDS + "PrivateData=jobs\nMinJobAge=2\nPriorityType=priority/multifactor\n"
+        with ObservedWithAccounting(2, conf, enforce="limits", ours=True, slurmdbd=slurmdbd) as c:
+            browse(c, "accounting", PAGE_URL=f"http://127.0.0.1:{c.port}/")
+
+    def test_with_flurmdbd(self):
+        self.browse_accounting(slurmdbd=False)
+
+    def test_with_slurmdbd(self):
+        self.browse_accounting(slurmdbd=True)
+
+    def test_gpu_charts(self):
+        conf = "JobAcctGatherFrequency=task=1"
+        with Driver("nvml") as gpus, GpuSite(accounting=True, extra=conf) as site:
+            job, (pid,) = site.start_step("--gres=gpu:2")
+            gpus.use(0, pid, 60, 300)
+            browse(site, "gpus", PAGE_URL=f"http://127.0.0.1:{site.http_port}/", JOB=job)
+
+    def test_failover_with_default_settings(self):
+        with Observed(1, controllers=3) as c:
+            rules = {}
+            for i in (1, 2, 3):
+                rules |= dict.fromkeys((f"ctl{i}:{c.port}", f"localhost:{18079 + i}"), f"127.0.0.{i}:{c.port}")
+            browse(c, "failover", PAGE_URL=f"http://127.0.0.1:{c.port}/", LOCAL_DIR=c.dir,
+                   OTHER_URLS=" ".join(f"http://{each}/" for each in (*rules, *rules.values())),
+                   HOST_RULES=",".join(f"MAP {name} {address}" for name, address in rules.items()))
+
+    @unittest.skipUnless(HAPROXY, "needs HAProxy")
+    def test_failover_behind_haproxy(self):
+        address = f"127.0.0.10:{free_port()}"
+        self.enterContext(mock.patch.dict(os.environ, FLURM_HTTP_URL=f"http://{address}/"))
+        c = self.enterContext(Observed(1, controllers=3))
+        example = re.sub(r"(?s)listen slurm.*?\n\n", "", read("packaging/examples/haproxy.cfg"))
+        values = {"192.0.2.10:8080": address, "192.0.2.": "127.0.0.", "8080": str(c.port)}
+        config = pathlib.Path(c.work, "haproxy.cfg")
+        config.write_text(re.sub("|".join(values), lambda found: values[found[0]], example))
+        proxy = self.enterContext(subprocess.Popen([HAPROXY, "-q", "-db", "-n", "100", "-f", config]))
+        self.addCleanup(proxy.kill)
+        wait_for(lambda: c.try_run("curl", "-sf", "--noproxy", "*", address + "/health").returncode == 0, 30, "HAProxy")
+        browse(c, "balancer", PAGE_URL=f"http://{address}/", LOCAL_DIR=c.dir)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,8 @@ const remedies = (title, changes) => changes?.length > 0 &&
 
 export const requested = ({options, submit_line, command: program, work_dir, stdout, stderr}) => section('Request',
   Object.entries({Options: options, 'Submitted as': submit_line, Command: program, Directory: work_dir, Output: stdout, Errors: stderr})
-    .filter(([, value]) => value).map(([name, value]) => el('div', {class: 'offers'}, el('span', {class: 'faint'}, name), command(value))));
+    .filter(([, value]) => value).map(([name, value]) => el('div', {class: 'offers'}, el('span', {class: 'faint'}, name), command(value))),
+  !options && note('Accounting does not keep the options of a job.'));
 
 const FAULTS = ['error', 'oom', 'timeout', 'stall', 'launch', 'node', 'idle_gpus'];
 

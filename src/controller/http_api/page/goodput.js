@@ -1,6 +1,6 @@
 // What became of the cluster's CPU and GPU hours, and the nodes that need attention.
 import {polled} from './cluster.js';
-import {count, el, field, fill, jobLink, note, options, section, table} from './dom.js';
+import {count, el, field, fill, note, options, section, table} from './dom.js';
 import {nodeAddress} from './nodes.js';
 
 const PARTS = {useful: 'Useful', running: 'Running', lost: 'Lost', idle_in_jobs: 'Idle in jobs', node_checks: 'Node checks', idle: 'Idle',
@@ -26,7 +26,7 @@ function report(all) {
     all.worst_nodes.length > 0 && section('Worst nodes', table(['Node', 'Runs', 'Last cause', ...heads],
       all.worst_nodes.map(each => [nodeLink(each.node), each.runs, each.cause, ...cells(each)]))),
     all.worst_jobs.length > 0 && section('Worst jobs', table(['Job', 'User', 'Runs', 'Last cause', ...heads],
-      all.worst_jobs.map(each => [jobLink({id: each.job_id, label: each.job_id}), each.user, each.runs, each.cause, ...cells(each)]))),
+      all.worst_jobs.map(each => [el('a', {href: `#job?id=${each.job_id}&array`}, each.job_id), each.user, each.runs, each.cause, ...cells(each)]))),
   ];
 }
 

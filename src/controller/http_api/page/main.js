@@ -1,7 +1,8 @@
 // The frame of the page. A view is a function that fills <main> and returns what brings it up to date.
 import {destroyCharts} from './charts.js';
-import {ask, cluster, follow, polled} from './cluster.js';
-import {zone} from './dom.js';
+import {ask, cluster, follow, now, polled} from './cluster.js';
+import {dateAndTime, el, fill, note, zone} from './dom.js';
+import {addressAt} from './failover.js';
 import {goodput} from './goodput.js';
 import {history as pastJobs} from './history.js';
 import {job} from './job.js';
@@ -46,13 +47,14 @@ function draw() {
 window.onhashchange = () => {
   if (linkInAddress()) return location.reload();
   update = null;
+  if (cluster.lost) showConnection();  // its links have the address
   draw();
   one('main').focus();
 };
 setInterval(() => Date.now() - updated > 1100 && draw(), 300);  // clocks run on when nothing changes
 
 document.onkeydown = event => {
-  if (event.key !== '/' || event.target.matches('input')) return;
+  if (event.key !== '/' || event.target.matches('input, textarea')) return;
   event.preventDefault();
   one('[type=search]')?.focus();
 };
@@ -80,8 +82,16 @@ const signOut = () => sessionStorage.getItem('token') ? useToken('')
 one('#user').onclick = () => cluster.about.user ? signOut() : offerSignIn();
 one('dialog').onclose = ({target}) => target.returnValue && useToken(one('#token').value.trim().replace('SLURM_JWT=', ''));
 
-function showConnection(textContent, className, title) {
-  if (one('#connection').textContent !== textContent) Object.assign(one('#connection'), {textContent, className, title});
+function showConnection() {
+  const {lost, ready, about: {cluster: name, standbys = []}} = cluster;
+  const [textContent, className] = lost ? ['not connected', 'bad'] : [ready ? 'live' : 'loading', 'good'];
+  if (one('#connection').textContent !== textContent) Object.assign(one('#connection'), {textContent, className});
+  one('main').classList.toggle('old', Boolean(lost));
+  one('#outage').hidden = !lost;
+  fill(one('#outage'), lost && [
+    el('span', {}, `Not connected: ${lost}. `, name && `This page shows the state of ${dateAndTime(now())}. `, 'It keeps trying. '),
+    standbys.length > 0 && el('span', {}, 'Other controllers:',
+      standbys.map(each => [' ', el('a', {href: addressAt(each)}, each.name || new URL(each.origin).host)]))] || []);
 }
 
 // Anybody can send a link of their own, so it replaces another user's session only after a question.
@@ -107,19 +117,25 @@ if (link) {
   await useLink(link).catch(error => offerSignIn(error.message));
 }
 
-follow(() => {
+function showChange() {
   const {user, proxied, operator, administrator} = cluster.about, previousRole = role;
-  role = `${operator} ${administrator}`;
+  role = `${user} ${operator} ${administrator}`;
   if (role !== previousRole) update = null;  // views have other buttons then
-  showConnection(cluster.ready ? 'live' : 'loading', 'good', '');
-  one('#cluster').textContent = cluster.about.cluster;
-  one('#zone').textContent = zone.name;
+  showConnection();
+  one('#cluster').textContent = cluster.about.cluster ?? '';
+  one('#zone').textContent = cluster.about.cluster ? zone.name : '';
   Object.assign(one('#user'), {textContent: proxied ? user : user ? `Sign out ${user}` : 'Sign in', disabled: proxied});
   draw();
-}, error => showConnection('not connected', 'bad', error.message)).then(refusal => {
-  Object.assign(cluster, {about: {}, ready: false});
-  one('main').replaceChildren();
-  one('#user').textContent = 'Sign in';
+}
+
+// Without a token that was rejected, the browser may still have a session, or be allowed to read.
+for (let hadToken = true; hadToken;) {
+  const refusal = await follow(showChange);
+  hadToken = Boolean(sessionStorage.getItem('token'));
   sessionStorage.removeItem('token');
+  Object.assign(cluster, {about: {}, ready: false, lost: ''});
+  showChange();
+  Object.assign(one('#connection'), {textContent: 'not signed in', className: 'bad'});
+  one('main').replaceChildren(note('Sign in to see this cluster.'));
   offerSignIn(refusal.message.startsWith('authentication required') ? '' : refusal.message);
-});
+}

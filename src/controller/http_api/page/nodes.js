@@ -67,18 +67,19 @@ export function node(main, parameters) {
     return false;
   }
   const resume = el('button', {type: 'button', onclick: () => change('resume')}, 'Resume');
-  main.append(el('div', {class: 'tools'}, el('h1', {}, name),
-    cluster.about.administrator && el('form', {class: 'tools', onsubmit: () => change('drain')}, reason, el('button', {}, 'Drain'), resume)), failure, body);
+  const form = el('form', {class: 'tools', hidden: '', onsubmit: () => change('drain')}, reason, el('button', {}, 'Drain'), resume);
+  main.append(el('div', {class: 'tools'}, el('h1', {}, name), cluster.about.administrator && form), failure, body);
 
   function update() {
     const {value, error} = details(cluster.nodes.get(name)), {reservations: all, reserved_nodes = ''} = reservations().value ?? {};
+    form.hidden = !value?.node;
     resume.hidden = !['drained', 'draining', 'down'].includes(value?.node?.state);
     if (!value?.node) return fill(body, note(error ?? 'Loading…'));
     const past = history(`${value.jobs.length} ${value.node.state}`).value;
     fill(body, nodeFacts(value, hosts(reserved_nodes).includes(name)), healthOf(past?.health),
       reservationTable(all?.filter(each => hosts(each.nodes).includes(name))),
       value.jobs.length > 0 && section('Jobs', table(['Job', 'Name', 'User', 'State', 'Ends by'],
-        value.jobs.map(job => [jobLink(job), job.name, job.user, jobState(job), moment(job.end_time)]))),
+        value.jobs.map(job => [jobLink(job), job.name, job.user, jobState(job), job.state !== 'SUSPENDED' && moment(job.end_time)]))),
       past?.attempts.length > 0 && section('Latest attempts', note(past.summary),
         attemptTable(past.attempts, 'Job', each => jobLink({id: each.job_id, label: each.label}))));
   }

@@ -1,35 +1,35 @@
 // Accounts and controllers, each at a glance.
-import {cluster, isOnNodes, isWaiting, polled} from './cluster.js';
+import {cluster, polled} from './cluster.js';
 import {count, el, fill, list, meter, moment, note, section, sum, table} from './dom.js';
 import {members} from './federation.js';
 
 const ACCOUNTS_MAX = 500;
 const jobsWith = word => `#queue?${new URLSearchParams({q: word})}`;
 
+// An account is at least as busy as its subaccounts and is listed before them, so those that stay still form a tree.
+function shortened(rows) {
+  const busiest = new Set([...rows].sort((a, b) => b.cpus - a.cpus || b.usage - a.usage || 0).slice(0, ACCOUNTS_MAX));
+  return rows.filter(each => busiest.has(each));
+}
+
 export function accounts(main) {
-  const past = polled('api/accounts', 60, update), body = main.appendChild(el('div', {class: 'wrapped'}));
+  const tree = polled('api/accounts?unlisted=1', 5, update), body = main.appendChild(el('div', {class: 'wrapped'}));
+  const percent = part => part == null ? '' : `${(100 * part).toFixed(1)}%`, number = value => value == null ? '' : count(value);
 
   function update() {
-    const all = new Map(), of = name => all.get(name) ?? all.set(name, {name, running: 0, pending: 0, cpus: 0, gpus: 0}).get(name);
-    for (const each of past().value ?? []) Object.assign(of(each.name), each);
-    for (const job of cluster.jobs.values()) {
-      const account = of(job.account);
-      if (isWaiting(job)) account.pending += job.array_tasks;
-      if (!isOnNodes(job)) continue;
-      account.running++;
-      account.cpus += job.cpus;
-      account.gpus += job.gpus;
-    }
-    const rows = [...all.values()].sort((a, b) => b.cpus - a.cpus), cpus = sum(rows, 'cpus');
-    const percent = part => part == null ? '' : `${(100 * part).toFixed(1)}%`;
+    const {value: rows, error} = tree();
+    if (!rows) return fill(body, note(error ?? 'Loading…'));
+    const cpus = sum(rows.filter(each => each.depth === 0), 'cpus');
     fill(body, section('Usage by account',
       table(['Account', 'Running', 'Pending', 'GPUs', 'CPUs', 'Share of used CPUs', 'Billed hours', 'Share of usage', 'Shares'],
-        rows.slice(0, ACCOUNTS_MAX).map(each => [
-          el('a', {href: jobsWith(`account:${each.name}`)}, each.name || '(none)'), count(each.running), count(each.pending), count(each.gpus),
-          count(each.cpus), meter(each.cpus, cpus, 'cpus', `${each.cpus} of ${cpus} CPUs`), each.billed_hours?.toFixed(1), percent(each.usage),
+        shortened(rows).map(each => [
+          el('a', {href: jobsWith(`account:${each.name}`), class: 'account', style: {marginLeft: `${each.depth}em`}}, each.name || '(none)'),
+          ...[each.running, each.pending, each.gpus, each.cpus].map(number),
+          each.cpus != null && meter(each.cpus, cpus, 'cpus', `${each.cpus} of ${cpus} CPUs`), each.billed_hours?.toFixed(1), percent(each.usage),
           percent(each.shares)])),
-      rows.length > ACCOUNTS_MAX && note(`Showing the first ${ACCOUNTS_MAX} of ${count(rows.length)} accounts.`),
-      note('The last three columns match sshare and require accounting. Usage includes subaccounts and decays over time.')));
+      rows.length > ACCOUNTS_MAX && note(`Showing the ${ACCOUNTS_MAX} busiest of ${count(rows.length)} accounts.`),
+      rows.some(each => each.running == null) && note('Jobs are not counted where you may see only some of them (PrivateData=jobs).'),
+      note('All figures include subaccounts. The last three columns match sshare and require accounting. Usage decays over time.')));
   }
   return update;
 }

@@ -1,5 +1,5 @@
 // The coming hours: who runs where until when, whom backfill has planned after them, and which nodes are unavailable.
-import {cluster, isOnNodes, isWaiting, now, polled} from './cluster.js';
+import {cluster, isOnNodes, isWaiting, now, polled, timeLeft} from './cluster.js';
 import {count, dateAndTime, el, field, fill, hosts, moment, note, options, searchBox} from './dom.js';
 import {nodeAddress} from './nodes.js';
 
@@ -26,7 +26,8 @@ export function chart(lanes, from, until) {
   })];
 }
 
-export const endOf = job => job.end_time ?? job.start_time + 60 * (job.time_limit_minutes ?? Infinity);
+export const endOf = job => job.state === 'SUSPENDED' ? now() + timeLeft(job)
+  : job.end_time ?? job.start_time + 60 * (job.time_limit_minutes ?? Infinity);
 
 export function plan(main, parameters) {
   const search = field(searchBox('Node, user or job'), parameters, 'q', update), picture = el('section', {});

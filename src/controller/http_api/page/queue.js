@@ -1,17 +1,15 @@
 // The queue. Only the rows in sight exist as elements, however many jobs there are.
-import {cluster, isOnNodes, isRemote, isWaiting, now, polled} from './cluster.js';
-import {count, el, field, fill, hosts, jobLink, jobState, options, searchBox, span} from './dom.js';
+import {cluster, isActive, isOnNodes, isRemote, isWaiting, now, polled, runTime, timeLeft} from './cluster.js';
+import {count, el, field, fill, fitIds, hosts, jobLink, jobState, options, searchBox, span} from './dom.js';
 import {selection} from './selection.js';
 
 const ROW_PX = 32, SPARE_ROWS = 10, SHORT_QUEUE = 2000;
-const hasEnded = job => !isOnNodes(job) && !isWaiting(job) && !isRemote(job);
-const since = job => isWaiting(job) || isRemote(job) ? job.submit_time : job.start_time;
-const seconds = job => (hasEnded(job) ? job.end_time : now()) - since(job);
+const hasEnded = job => !isActive(job);
+const seconds = job => isWaiting(job) || isRemote(job) ? now() - job.submit_time : runTime(job);
 let priorities = new Map();  // they change with time, so they are not among the events
 const priorityOf = job => isWaiting(job) ? priorities.get(job.id) : undefined;
-const leftUntil = job => isOnNodes(job) && job.end_time || Infinity;
 const expectedAt = job => isWaiting(job) && job.start_time > now() ? job.start_time : Infinity;
-const fromNow = (prefix, time) => isFinite(time) ? prefix + span(time - now()) : '';
+const finite = (prefix, time) => isFinite(time) ? prefix + span(time) : '';
 const COLUMNS = [
   {title: 'Job', value: job => job.id, shown: jobLink, class: 'id'},
   {title: 'Name', value: job => job.name, class: 'long'},
@@ -22,9 +20,9 @@ const COLUMNS = [
   {title: 'CPUs', value: job => job.cpus, class: 'wide number from-940'},
   {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number from-940'},
   {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide priority from-1180'},
-  {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide duration from-1180'},
-  {title: 'Time left', value: leftUntil, shown: job => fromNow('', leftUntil(job)), class: 'wide duration'},
-  {title: 'Expected start', value: expectedAt, shown: job => fromNow('in ', expectedAt(job)), class: 'wide start'},
+  {title: 'Time', value: seconds, shown: job => span(seconds(job)), class: 'wide duration from-1180'},
+  {title: 'Time left', value: timeLeft, shown: job => finite('', timeLeft(job)), class: 'wide duration'},
+  {title: 'Expected start', value: expectedAt, shown: job => finite('in ', expectedAt(job) - now()), class: 'wide start'},
   {title: 'Nodes / reason', value: job => isWaiting(job) ? job.reason : job.nodes, shown: job => el('div', {}, isWaiting(job) ? job.reason : job.nodes), class: 'long reason'},
 ];
 const STATES = {running: isOnNodes, pending: isWaiting, ended: hasEnded};
@@ -84,6 +82,7 @@ export function queue(main, parameters) {
       if (tests.every(test => test(job))) keyed.push({key: order.value(job), job});
     }
     rows = keyed.sort((a, b) => direction * ((a.key > b.key) - (a.key < b.key)));
+    fitIds(whole, rows.map(row => row.job.label));
     const names = new Set([...lists].flatMap(list => list.split(',')).concat('').sort());
     fill(partition, options([...names].map(name => [name, name || 'All partitions'])));
     partition.value = chosen;

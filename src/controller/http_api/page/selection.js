@@ -1,8 +1,11 @@
 // The jobs that are ticked in the queue, and the button that cancels them.
-import {ask, cluster, isOnNodes, isRemote, isWaiting} from './cluster.js';
-import {counted, el} from './dom.js';
+import {isActive, mayManage} from './cluster.js';
+import {count, counted, el} from './dom.js';
+import {changeJob} from './job_buttons.js';
 
-const mayCancel = job => (cluster.about.operator || job.user === cluster.about.user) && (isWaiting(job) || isOnNodes(job) || isRemote(job));
+const NAMED_MAX = 20;
+const mayCancel = job => isActive(job) && mayManage(job);
+const named = jobs => jobs.slice(0, NAMED_MAX).map(job => job.label).join(', ') + (jobs.length > NAMED_MAX ? ` and ${count(jobs.length - NAMED_MAX)} more` : '');
 
 // `listed` gives the jobs that the filters leave. Others are never cancelled, even if they were ticked before.
 export function selection(listed, changed) {
@@ -15,12 +18,12 @@ export function selection(listed, changed) {
   }});
   const button = el('button', {hidden: '', async onclick() {
     const jobs = chosen();
-    if (!confirm(`Cancel ${counted(jobs.length, 'job')}?`)) return;
+    if (!confirm(`Cancel ${counted(jobs.length, 'job')}?\n\n${named(jobs)}`)) return;
     button.disabled = true;
     failure.textContent = '';
     for (const {id, label} of jobs)
-      await ask(`api/jobs/${encodeURIComponent(label)}/cancel`, 'POST').then(() => ids.delete(id), error => failure.textContent = `Job ${label}: ${error.message}`);
-    [button.disabled, all.checked] = [false, false];
+      await changeJob(label, 'cancel').then(() => ids.delete(id), error => failure.textContent = `Job ${label}: ${error.message}`);
+    button.disabled = false;
     changed();
   }});
 
@@ -33,6 +36,8 @@ export function selection(listed, changed) {
     show(rows) {
       for (const box of rows.querySelectorAll('input')) box.checked = ids.has(Number(box.value));
       const {length} = chosen();
+      all.checked = length > 0 && length === listed().filter(mayCancel).length;
+      all.indeterminate = length > 0 && !all.checked;
       Object.assign(button, {hidden: length === 0, textContent: `Cancel ${counted(length, 'job')}`});
     }};
 }

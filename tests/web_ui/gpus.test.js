@@ -1,0 +1,22 @@
+// A job whose process uses one of its two GPUs, as a mock of NVML reports.
+import assert from 'node:assert/strict';
+import {PHONE, damagedWords, photograph, show, signIn, withPage} from './browser.js';
+
+withPage("a job's charts show the use of its GPUs and of their memory", {viewport: {width: 1280, height: 1300}}, async (page, see) => {
+  const chart = title => page.locator('.chart', {has: page.getByRole('heading', {name: title, exact: true})});
+  await signIn(page, 'root', `job?id=${process.env.JOB}`);
+  for (const [title, texts] of [['GPUs', ['0.6 used', '2 allocated']], ['GPU memory', ['300 MiB used']]]) {
+    for (const text of texts) await chart(title).getByText(text).waitFor();
+    const canvas = chart(title).locator('canvas').first();
+    await canvas.waitFor();
+    assert.ok((await canvas.boundingBox()).width > 100, title);
+  }
+  await photograph(page, 'gpus');
+  await show(page, 'trends');
+  await chart('GPUs').getByText('2 allocated').waitFor();
+  await page.setViewportSize(PHONE);
+  await show(page, 'where');
+  await see('Free now');
+  assert.deepEqual(await damagedWords(page, 'td'), []);
+  await photograph(page, 'where-phone');
+});
