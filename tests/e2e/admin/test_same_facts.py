@@ -37,6 +37,7 @@ SIZES = ("", "-c3", "-n4", "-N2", "-N2 --ntasks-per-node=2", "-n2 -c2", "-N1-2 -
 MEMORY = ("", "--mem=200", "--mem-per-cpu=100", "--mem=900")
 TIMES = ("", "-t30", "-t2:00:00", "-plong", "-plong -tUNLIMITED", "-plong,debug -t45")
 SLEEP = "--wrap=sleep 3000"
+GREEDY = "--wrap=/usr/bin/python3 -c 'import time; held = b\"x\" * (90 << 20); time.sleep(600)'"
 EPOCH = {"SLURM_TIME_FORMAT": "%s"}
 # The API gives these as the state PENDING, with `held`.
 HELD_STATES = {"REQUEUE_HOLD", "SPECIAL_EXIT"}
@@ -87,8 +88,7 @@ class Site(ObservedWithAccounting):
         self.end_on_third_node()
         for script in ("true", "exit 3", "kill -USR1 $$", "srun true"):
             self.generate("--wrap=" + script)
-        self.generate("--mem=30", "--wrap=/usr/bin/python3 -c 'import time; held = b\"x\" * (90 << 20); time.sleep(600)'",
-                      lists=())
+        self.generate("--mem=30", GREEDY, lists=())
         self.generate("-H", "--deadline=now+10", SLEEP, "-plong", "-tUNLIMITED", lists=())
         self.generate("-a1-3", "--wrap=exit $((SLURM_ARRAY_TASK_ID % 2))", lists=(MEMORY, TIMES))
         self.generate("-a1-9:2%2", SLEEP, lists=(MEMORY, TIMES))
@@ -98,7 +98,8 @@ class Site(ObservedWithAccounting):
             self.generate(*options, SLEEP)
         self.generate("-n100", "--begin=now+1day", SLEEP, lists=(TIMES,))
         for options in ((), ("-H",)):
-            self.submit("-o/dev/null", *options, *self.drawn(SIZES), ":", *options, *self.drawn(SIZES), SLEEP, user="daemon")
+            self.submit("-o/dev/null", *options, *self.drawn(SIZES), ":", *options, *self.drawn(SIZES), SLEEP,
+                        user="daemon")
         self.start("--gres=gpu:1")
         self.change_running_jobs()
         return held
@@ -149,8 +150,8 @@ class Site(ObservedWithAccounting):
         """Returns squeue before, what `read` returned, and squeue after, of a moment at which no job changed."""
         def steady():
             before, found, after = self.queue(), read(), self.queue()
-            is_same = [(job, each[0]) for job, each in before.items()] == [(job, each[0]) for job, each in after.items()]
-            return is_same and (before, found, after)
+            first, second = ({job: each[0] for job, each in jobs.items()} for jobs in (before, after))
+            return first == second and (before, found, after)
 
         return wait_for(steady, 120, "a steady queue")
 
@@ -180,6 +181,9 @@ class SameFacts(unittest.TestCase):
         cls.held, cls.token = c.fill(), c.token()
         states = {"PENDING", "RUNNING", "SUSPENDED", "COMPLETING", "PREEMPTED", *ENDED} - {"BOOT_FAIL"}
         wait_for(lambda: states <= {state for state, in c.squeue("%T", "-tall")}, 120, "a job in each state")
+
+    def request_of(self, label):
+        return self.c.ask(f"/api/jobs/{label.partition('_[')[0]}/explain", self.token)["request"]
 
     def check_queue(self, read):
         before, jobs, after = self.c.between_listings(read)
@@ -233,7 +237,7 @@ class SameFacts(unittest.TestCase):
     def test_1_the_options_of_a_job_submit_an_equal_one(self):
         c = self.c
         for job in self.held:
-            options = c.ask(f"/api/jobs/{job}/explain", self.token)["request"]["options"]
+            options = self.request_of(job)["options"]
             again = c.submit("-H", *shlex.split(options), user="daemon")
             self.assertEqual(*(c.squeue("%a %q %P %D %C %c %m %l %h %b", "-j", each) for each in (job, again)), options)
 
@@ -267,8 +271,7 @@ class SameFacts(unittest.TestCase):
 
     def test_2_history_after_the_purge(self):
         c = self.c
-        options = {job: c.ask(f"/api/jobs/{fixed['label'].partition('_[')[0]}/explain", self.token)["request"]["options"]
-                   for job, (fixed, _, _) in c.queue().items()}
+        options = {job: self.request_of(fixed["label"])["options"] for job, (fixed, _, _) in c.queue().items()}
         for path in pathlib.Path(c.work).glob("stay.*"):
             path.unlink()
         c.run("scancel", "-udaemon")
@@ -301,9 +304,9 @@ class SameFacts(unittest.TestCase):
                 self.assertEqual({step["id"]: step["run_seconds"] for step in page["steps"]},
                                  {step["JobIDRaw"].partition(".")[2]: int(step["ElapsedRaw"]) for step in rows
                                   if step["JobIDRaw"].startswith(f"{job}.")})
-                told = c.ask(f"/api/jobs/{row['JobID'].partition('_[')[0]}/explain", self.token)
-                self.assertIn(told["request"]["options"], ("", options.get(job)))
-                self.assertRegex(told["request"]["submit_line"], "^sbatch ")
+                request = self.request_of(row["JobID"])
+                self.assertIn(request["options"], ("", options.get(job)))
+                self.assertRegex(request["submit_line"], "^sbatch ")
 
 
 if __name__ == "__main__":
