@@ -9,7 +9,7 @@ for (const words of ['account science', 'account physics parent=science fairshar
   'user bin account=chem', 'user sys account=chem', 'coordinator account=physics names=sys'])
   run('sacctmgr', '-i', 'add', ...words.split(' '));
 run('sacctmgr', '-i', 'modify', 'qos', 'normal', 'set', 'MaxSubmitJobsPerUser=100');
-await until(() => /sys/.test(run('sshare', '-ahn', '-oUser')) && /100/.test(run('scontrol', 'show', 'assoc_mgr', 'flags=qos')));
+await until(() => /sys/.test(run('sshare', '-ahn', '-oUser')));
 
 withPage('History gains a job that ends, and finds names that are numbers', {}, async (page, see) => {
   await signIn(page, 'daemon', 'history');

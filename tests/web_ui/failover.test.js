@@ -68,7 +68,7 @@ withPage('without a quorum, the page keeps its data, marks it as old and stops i
   assert.equal(await page.getByRole('cell', {name: 'ctl2'}).count(), 1);
   assert.equal(await page.getByText('Failed to fetch').count(), 0);
   await show(page, 'queue');
-  await see('running');
+  await page.getByRole('cell', {name: 'running'}).waitFor();
   const row = await cellsOf(page, job), text = await banner(page).textContent();
   assert.match(text, /shows the state of 20\d\d-/);
   await sleep(3000);

@@ -38,15 +38,12 @@ withPage('long job IDs are whole in the queue and in the confirmation', {}, asyn
   const array = submit('-Jsweep', '-a1-197:4%1', SLEEP), labels = [`${array}_1`, `${array}_[5-197:4]`];
   await signIn(page, 'root', 'queue?q=sweep');
   for (const label of labels) await page.getByLabel(`Select job ${label}`).check();
-  for (const width of [1280, 801]) {
+  for (const width of [1280, 801, PHONE.width]) {
     await page.setViewportSize({width, height: 400});
-    assert.deepEqual(await page.locator('td.id').evaluateAll(cells => cells.map(each => each.scrollWidth <= each.clientWidth)), [true, true]);
+    assert.deepEqual(await damagedWords(page, 'td.id'), []);
+    assert.deepEqual(await page.locator('td.id').evaluateAll(cells => cells.map(each => each.offsetHeight)), [32, 32]);
     await photograph(page, `queue-${width}`);
   }
-  await page.setViewportSize(PHONE);
-  assert.deepEqual(await page.locator('td.id a').evaluateAll(links => links.map(each => each.scrollHeight <= each.clientHeight + 1)), [true, true]);
-  assert.deepEqual(await damagedWords(page, 'tr:first-child td.id'), []);
-  await photograph(page, 'queue-phone');
   page.once('dialog', dialog => dialog.dismiss());
   const [dialog] = await Promise.all([page.waitForEvent('dialog'), press(page, 'Cancel 2 jobs')]);
   assert.ok(dialog.message().endsWith(labels.join(', ')), dialog.message());

@@ -20,11 +20,15 @@ namespace {
 
 using model::Job;
 
+std::optional<std::uint32_t> as_limit(std::uint32_t minutes) {
+  return minutes < kNoVal32 ? std::optional(minutes) : std::nullopt;
+}
+
 /// What Slurm's commands show of a job beyond its stored fields.
 struct ShownJob {
   std::string qos, partition, nodes;
   std::uint64_t node_count = 0, cpus = 0;
-  std::uint32_t time_limit = kNoVal32;
+  std::optional<std::uint32_t> limit_minutes;
   TimeS start_time;
 };
 
@@ -32,7 +36,7 @@ struct ShownJob {
 ShownJob shown_job(const State& state, const Job& job, const model::Amounts& amounts, ctld::LargestNodes* largest) {
   if (is_from_accounting(state, job))
     return {job.request->qos.str(), job.partition, job.allocation ? job.allocation->nodes : "",
-            amounts.nodes,          amounts.cpus,  job.time_limit,
+            amounts.nodes,          amounts.cpus,  as_limit(job.time_limit),
             job.start_time};
   wire::JobInfo info = ctld::job_info(state, job, 0, nullptr, largest);
   const bool has_never_run = job.state.ended() && !job.allocation && !job.state.has(model::job_flag::revoked);
@@ -41,7 +45,7 @@ ShownJob shown_job(const State& state, const Job& job, const model::Amounts& amo
           std::move(job.allocation ? info.nodes : info.sched_nodes),
           info.num_nodes,
           info.num_cpus,
-          info.time_limit,
+          as_limit(info.time_limit),
           has_never_run ? TimeS{} : info.start_time};
 }
 
@@ -55,7 +59,6 @@ void describe(const State& state, const Job& job, TimeS now, ctld::LargestNodes*
                      : model::asked_amounts(request, state.settings.gres_types,
                                             model::memory_of_a_node(ctld::partition_of(state, job), state.nodes));
   const ShownJob shown = shown_job(state, job, amounts, largest);
-  const auto limit = shown.time_limit < kNoVal32 ? std::optional(shown.time_limit) : std::nullopt;
   field("id", job.id.v);
   field("label", job_label(job));
   field("name", request.name);
@@ -71,10 +74,10 @@ void describe(const State& state, const Job& job, TimeS now, ctld::LargestNodes*
   field("cpus", shown.cpus);
   field("memory_mib", amounts.memory_mib);
   field("gpus", model::gres_count(amounts.gres, "gpu"));
-  field("time_limit_minutes", limit);
+  field("time_limit_minutes", shown.limit_minutes);
   field("submit_time", job.submit_time);
   field("start_time", shown.start_time);
-  field("end_time", !waits && (limit || job.state.ended()) ? job.end_time : TimeS{});
+  field("end_time", !waits && (shown.limit_minutes || job.state.ended()) ? job.end_time : TimeS{});
   field("nodes", shown.nodes);
   field("run_seconds", std::max<std::int64_t>(job.run_time(now), 0));
   field("left_seconds", time_left_of(state, job, now));
@@ -192,8 +195,7 @@ Result<const Job*> find_job(const State& state, const Viewer& viewer, std::strin
 
 std::optional<std::uint32_t> time_limit_of(const State& state, const Job& job) {
   const model::Partition* partition = job.time_limit == kNoVal32 ? state.partition(job.partition) : nullptr;
-  const std::uint32_t minutes = partition ? model::time_limit_in(job, *partition) : job.time_limit;
-  return minutes < kNoVal32 ? std::optional(minutes) : std::nullopt;
+  return as_limit(partition ? model::time_limit_in(job, *partition) : job.time_limit);
 }
 
 std::optional<std::int64_t> time_left_of(const State& state, const Job& job, TimeS now) {

@@ -62,7 +62,7 @@ class Page(unittest.TestCase):
         conf = "JobAcctGatherFrequency=task=1"
         with Driver("nvml") as gpus, GpuSite(accounting=True, extra=conf) as site:
             job, (pid,) = site.start_step("--gres=gpu:2")
-            gpus.use(0, pid, 60, 300)
+            gpus.use(0, pid, 60, 300 << 20)
             browse(site, "gpus", PAGE_URL=f"http://127.0.0.1:{site.http_port}/", JOB=job)
 
     def test_failover_with_default_settings(self):

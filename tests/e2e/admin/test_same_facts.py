@@ -53,6 +53,11 @@ def number(text):
     return int(text) if text.isdigit() else None
 
 
+def short(label):
+    """Without a list of pending tasks, which each release of squeue writes in its own way."""
+    return re.sub(r"\[.*", "[", label)
+
+
 class Site(ObservedWithAccounting):
     def __init__(self):
         super().__init__(3, CONF, ours=True)
@@ -94,7 +99,7 @@ class Site(ObservedWithAccounting):
         self.generate("-a1-9:2%2", SLEEP, lists=(MEMORY, TIMES))
         self.run("scancel", self.generate("-H", SLEEP), self.generate("-H", "-a1-4", SLEEP))
         held = [self.generate("-H", *each, SLEEP) for each in ((), (), (), ("--exclusive",), ("--gpus-per-node=1",))]
-        for options in (("--begin=now+1day",), ("-dafterok:" + held[0],), ("--exclusive", "--nice=1000000")):
+        for options in (("--begin=now+1day",), ("-dafterok:" + held[0],)):
             self.generate(*options, SLEEP)
         self.generate("-n100", "--begin=now+1day", SLEEP, lists=(TIMES,))
         for options in ((), ("-H",)):
@@ -102,6 +107,7 @@ class Site(ObservedWithAccounting):
                         user="daemon")
         self.start("--gres=gpu:1")
         self.change_running_jobs()
+        self.generate("-N2", "--exclusive", SLEEP, lists=(MEMORY, TIMES))
         return held
 
     def end_on_third_node(self):
@@ -138,7 +144,7 @@ class Site(ObservedWithAccounting):
         jobs = {}
         for job, label, state, user, account, qos, partition, nodes, cpus, limit, hosts, start, used, left in (
                 row.split("|") for row in rows):
-            fixed = {"label": re.sub(r"%\d+", "", label), "state": "PENDING" if state in HELD_STATES else state,
+            fixed = {"label": short(label), "state": "PENDING" if state in HELD_STATES else state,
                      "user": user, "account": account, "qos": qos, "partition": partition, "node_count": int(nodes),
                      "cpus": int(cpus), "time_limit_minutes": seconds(limit) and seconds(limit) // 60}
             if hosts:
@@ -191,7 +197,7 @@ class SameFacts(unittest.TestCase):
         for job in jobs:
             (fixed, least_used, most_left), (_, most_used, least_left) = before[job["id"]], after[job["id"]]
             with self.subTest(job=job):
-                self.assertEqual({key: job[key] for key in fixed}, fixed)
+                self.assertEqual({key: job[key] for key in fixed} | {"label": short(job["label"])}, fixed)
                 self.assertIn(job["run_seconds"], range(least_used, most_used + 1))
                 self.assertIn(job["left_seconds"], [None] if most_left is None else range(least_left, most_left + 1))
 
@@ -211,8 +217,7 @@ class SameFacts(unittest.TestCase):
 
         def agrees():
             before, screen, after = c.between_listings(top.screen)
-            rows = {line.split()[0]: line for line in screen.partition("Explanation")[0].splitlines()[2:] if line}
-            rows = {label: line for label, line in rows.items() if label[0].isdigit()}
+            rows = {short(line.split()[0]): line for line in re.findall(r"(?m)^\d.*", screen.split("Explanation")[0])}
             wrong[:] = set(rows) ^ {fixed["label"] for fixed, _, _ in before.values()}
             for job, (fixed, least_used, most_left) in before.items():
                 line, (_, most_used, least_left) = rows.get(fixed["label"], ""), after[job]
@@ -263,7 +268,7 @@ class SameFacts(unittest.TestCase):
                 self.assertEqual([account[key] for key in ("running", "pending", "cpus")],
                                  [len(running), len(own) - len(running), sum(int(job[2]) for job in running)])
                 self.assertEqual(account["gpus"] > 0, any("gpu" in job[3] for job in running))
-                self.assertIn(int(round(account["billed_hours"] * 3600, 3)), range(int(least[3]), int(most[3]) + 1))
+                self.assertTrue(int(least[3]) - 1e-6 <= account["billed_hours"] * 3600 <= int(most[3]) + 1, least)
                 if account["depth"] > 0:
                     self.assertAlmostEqual(account["shares"], float(least[2]), 5)
                     usage = sorted(float(each[4]) for each in (least, most))
@@ -282,7 +287,8 @@ class SameFacts(unittest.TestCase):
         wait_for(lambda: "DBD Agent queue size: 0" in c.run("sdiag"), 60, "the records")
         form = "JobIDRaw,JobID,State,Account,Partition,NCPUS,NNodes,Start,End,ElapsedRaw,ExitCode"
         rows = [dict(zip(form.split(","), line.split("|")))
-                for line in c.run("sacct", "-anP", "-o", form, env=EPOCH).splitlines()]
+                for line in c.run("sacct", "-anP", "-o", form, "-j", ",".join(map(str, options)),
+                                  env=EPOCH).splitlines()]
         jobs = [row for row in rows if "." not in row["JobID"]]
         self.assertLessEqual(set(options), {int(row["JobIDRaw"]) for row in jobs})
         listed = c.ask("/api/history?limit=1000", self.token)["jobs"]

@@ -31,9 +31,11 @@ export function fill(parent, ...children) {
 export const section = (title, ...children) => el('section', {}, el('h2', {}, title), ...children);
 export const note = text => el('p', {class: 'faint'}, text);
 export const command = text => el('code', {class: 'command'}, text);
-export const jobLink = job => el('a', {href: `#job?id=${job.id}`, title: job.label}, job.label);
-// The style sheet makes the column of job IDs as wide as the longest, up to a limit.
-export const fitIds = (table, labels) => table.style.setProperty('--id-length', labels.reduce((most, each) => Math.max(most, each.length), 0));
+// A list of array tasks can go on a second line. The style sheet makes the column of job IDs as wide as the longest line.
+const linesOf = label => String(label).split(/(?=\[)/);
+export const jobLink = job => el('a', {href: `#job?id=${job.id}`, title: job.label}, linesOf(job.label).map(line => [el('span', {}, line), el('wbr', {})]));
+export const fitIds = (table, labels) => table.style.setProperty('--id-length', labels.reduce((most, label) =>
+  label.length > most ? Math.max(most, ...linesOf(label).map(line => line.length)) : most, 0));
 export const jobState = job => el('span', {class: job.state}, job.state.toLowerCase().replaceAll('_', ' '));
 export const list = items => el('ul', {}, items.filter(Boolean).map(item => el('li', {}, item)));
 export const definitions = all => el('section', {}, el('dl', {}, Object.entries(all).filter(([, value]) => value)
