@@ -52,7 +52,12 @@ withPage('a label leads to a past task, and History and Limits fit a telephone',
   await show(page, 'history');
   await page.getByRole('link', {name: `${array}_*`}).waitFor();
   assert.deepEqual(await damagedWords(page, '.history td:is(:first-child, :last-child)'), []);
-  for (const height of await page.locator('.history td:last-child').evaluateAll(cells => cells.map(each => each.offsetHeight))) assert.ok(height < 45);
+  const lines = await page.locator('.history td:last-child').first().evaluate(cell => {
+    const range = new Range();
+    range.selectNodeContents(cell);
+    return range.getBoundingClientRect().height / parseFloat(getComputedStyle(cell).lineHeight);
+  });
+  assert.equal(Math.round(lines), 2);
   await photograph(page, 'history-phone');
   await show(page, 'limits');
   await see('MaxSubmitJobs');
