@@ -51,7 +51,7 @@ withPage('a label leads to a past task, and History and Limits fit a telephone',
   await page.getByRole('heading', {name: `Job ${array}_1: sweep`}).waitFor();
   await show(page, 'history');
   await page.getByRole('link', {name: `${array}_*`}).waitFor();
-  assert.deepEqual(await damagedWords(page, '.history td:is(:first-child, :last-child)'), []);
+  assert.deepEqual(await damagedWords(page, '.history td:not(:nth-child(2))'), []);
   const lines = await page.locator('.history td:last-child').first().evaluate(cell => {
     const range = new Range();
     range.selectNodeContents(cell);

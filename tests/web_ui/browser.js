@@ -54,7 +54,7 @@ after(() => browser.close());
 
 // No test may meet an error of a script, or a request to anybody else.
 export const withPage = (name, options, story) => test(name, async () => {
-  const page = await browser.newPage(options), problems = [], allowed = [PAGE_URL, ...OTHER_URLS.split(' ').filter(Boolean)];
+  const page = await browser.newPage({ignoreHTTPSErrors: true, ...options}), problems = [], allowed = [PAGE_URL, ...OTHER_URLS.split(' ').filter(Boolean)];
   page.setDefaultTimeout(60000);
   page.on('pageerror', error => problems.push(error.stack));
   page.on('console', message => message.text().includes('Content Security') && problems.push(message.text()));

@@ -278,6 +278,7 @@ class Service {
   api::ProcessFacts facts() const {
     api::ProcessFacts all = core_.facts();
     all.problems = health_monitor_->problems();
+    all.http_port = http_port_;
     return all;
   }
 

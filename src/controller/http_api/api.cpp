@@ -99,7 +99,7 @@ class Api::Routes {
     if (request.body.size() > kBodyMax) co_return refusal(413, fmt::format("the body exceeds {} bytes", kBodyMax));
 
     // A form cannot add this header, but no page can choose its Origin.
-    if (route->handle == resume_session && is_from_standby(controller_, request))
+    if (route->handle == resume_session && is_from_standby(controller_, facts_().http_port, request))
       request.headers["x-flurm-request"] = "1";
     auto identifying = identify(controller_, request);
     Result<Viewer> viewer = co_await identifying;
@@ -140,7 +140,8 @@ class Api::Routes {
   static bool knows(std::string_view path) { return find(path); }
 
   std::string headers_for(const http::Request& request) const {
-    const std::string standbys = request.path.starts_with("/api/") ? "" : standby_sources(controller_, request);
+    const bool is_page = request.path == "/" || request.path == "/index.html";
+    const std::string standbys = is_page ? standby_sources(controller_, facts_().http_port, request) : "";
     return fmt::format("{}{}{}\r\n", kEveryAnswer, standbys.empty() ? "" : "; connect-src 'self'", standbys);
   }
 
@@ -277,7 +278,7 @@ class Api::Routes {
       if (is_stale && !allows_stale_state(route.path))
         co_return refusal(503, "there is no quorum of controllers, so this controller's state may be out of date");
     }
-    if (route.kind == Kind::events) co_return feed_.open(std::move(asked.viewer), std::move(asked.request));
+    if (route.kind == Kind::events) co_return feed_.open(asked);
     asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
     if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();
     auto making = route.handle     ? route.handle(controller_, asked)

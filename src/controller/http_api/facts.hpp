@@ -35,6 +35,7 @@ struct ProcessFacts {
   } migration{};
   std::vector<health::Problem> problems{};
   std::map<std::string, std::int64_t> idle_gpus{};  ///< by partition
+  std::uint16_t http_port = 0;
 };
 
 }  // namespace flurm::api

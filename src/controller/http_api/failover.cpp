@@ -1,7 +1,6 @@
 // http_api/failover.cpp — see failover.hpp.
 #include "http_api/failover.hpp"
 
-#include "base/numbers.hpp"
 #include "base/words.hpp"
 #include "http/tunnel.hpp"
 #include "http_api/secret.hpp"
@@ -29,8 +28,7 @@ std::vector<Standby> others_among(std::vector<Standby> all, const http::Request&
   return all;
 }
 
-std::vector<Standby> standbys_of(const ctld::Controller& c, const http::Request& request) {
-  const std::uint16_t port = as_number<std::uint16_t>(authority_of(request).port).value_or(0);
+std::vector<Standby> standbys_of(const ctld::Controller& c, std::uint16_t port, const http::Request& request) {
   std::vector<Standby> by_address, by_name, by_tunnel;
   for (const conf::ControllerHost& host : c.config->controllers) {
     const auto tunnel_port = static_cast<std::uint16_t>(http::kFirstTunnelPort + by_tunnel.size());
@@ -75,9 +73,9 @@ std::vector<SessionKeys> keys_of_sessions(const ctld::Controller& c, const State
 
 }  // namespace
 
-std::string standby_sources(const ctld::Controller& c, const http::Request& request) {
+std::string standby_sources(const ctld::Controller& c, std::uint16_t http_port, const http::Request& request) {
   std::string sources;
-  for (const Standby& each : standbys_of(c, request)) {
+  for (const Standby& each : standbys_of(c, http_port, request)) {
     const std::size_t open = each.origin.find('['), close = each.origin.find(']');
     // The syntax of a policy has no IPv6 addresses.
     sources +=
@@ -86,11 +84,11 @@ std::string standby_sources(const ctld::Controller& c, const http::Request& requ
   return sources;
 }
 
-Json standbys_json(const ctld::Controller& c, const Viewer& viewer, const http::Request& request) {
-  const Secret session = cookie_of(c, request);
+Json standbys_json(const ctld::Controller& c, const Asked& asked) {
+  const Secret session = cookie_of(c, asked.request);
   Json list = Json::list();
-  for (const Standby& each : standbys_of(c, request)) {
-    const bool has_ticket = viewer.proof == Proof::session && !each.name.empty();
+  for (const Standby& each : standbys_of(c, asked.process.http_port, asked.request)) {
+    const bool has_ticket = asked.viewer.proof == Proof::session && !each.name.empty();
     const SessionKeys keys{session.uid(), session.digest(), each.name};
     list.add(Json::object()
                  .set("name", each.name)
@@ -102,8 +100,8 @@ Json standbys_json(const ctld::Controller& c, const Viewer& viewer, const http::
   return list;
 }
 
-bool is_from_standby(const ctld::Controller& c, const http::Request& request) {
-  return std::ranges::any_of(standbys_of(c, request),
+bool is_from_standby(const ctld::Controller& c, std::uint16_t http_port, const http::Request& request) {
+  return std::ranges::any_of(standbys_of(c, http_port, request),
                              [&](const Standby& each) { return same_word(each.origin, header_of(request, "origin")); });
 }
 
@@ -113,7 +111,7 @@ io::Task<http::Response> prove_standby(ctld::Controller& c, const Asked& asked) 
   for (const SessionKeys& keys : keys_of_sessions(c, *c.replica.snapshot(), Secret{challenge}.uid()))
     if (cluster::same_bytes(keys.challenge(), challenge)) proof = keys.proof();
   http::Response response = asked.answer(Json::object().set("cluster", c.config->cluster_name).set("proof", proof));
-  if (is_from_standby(c, asked.request))
+  if (is_from_standby(c, asked.process.http_port, asked.request))
     response.headers += fmt::format("Access-Control-Allow-Origin: {}\r\n", header_of(asked.request, "origin"));
   co_return response;
 }

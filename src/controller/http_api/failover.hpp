@@ -17,13 +17,13 @@
 namespace flurm::api {
 
 /// The origins of the other controllers for `connect-src`, each after a space.
-std::string standby_sources(const ctld::Controller& controller, const http::Request& request);
+std::string standby_sources(const ctld::Controller& controller, std::uint16_t http_port, const http::Request& request);
 
-/// For the event `begin`. The viewer must have been identified by this request.
-Json standbys_json(const ctld::Controller& controller, const Viewer& viewer, const http::Request& request);
+/// For the event `begin`.
+Json standbys_json(const ctld::Controller& controller, const Asked& asked);
 
 /// Whether a page of another controller has sent the request.
-bool is_from_standby(const ctld::Controller& controller, const http::Request& request);
+bool is_from_standby(const ctld::Controller& controller, std::uint16_t http_port, const http::Request& request);
 
 /// Responds to a challenge.
 io::Task<http::Response> prove_standby(ctld::Controller& controller, const Asked& asked);

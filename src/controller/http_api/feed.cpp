@@ -93,6 +93,7 @@ ctld::Replica::Snapshot with_first_jobs(const State& state) {
 struct Feed::Stream {
   Viewer viewer;
   http::Request request;
+  Json standbys;
   std::uint64_t checked_ms = io::monotonic_us() / 1000, sent_ms = checked_ms;
   ctld::Replica::Snapshot seen = {};  // null: nothing yet
   bool is_partial = false;            // `seen` has only the first jobs
@@ -108,7 +109,7 @@ struct Feed::Stream {
                               .set("operator", viewer.is_operator())
                               .set("administrator", viewer.may(Action::change_cluster))
                               .set("coordinates", coordinated_accounts(*controller.replica.snapshot(), viewer))
-                              .set("standbys", standbys_json(controller, viewer, request))
+                              .set("standbys", standbys)
                               .set("time_zone", time_zone_name())
                               .set("utc_offset", kLocalZone.split(io::now()).tm_gmtoff)
                               .set("proxied", viewer.proof == Proof::proxy)
@@ -117,8 +118,8 @@ struct Feed::Stream {
   }
 };
 
-http::Response Feed::open(Viewer viewer, http::Request request) {
-  auto stream = std::make_shared<Stream>(Stream{std::move(viewer), std::move(request)});
+http::Response Feed::open(const Asked& asked) {
+  auto stream = std::make_shared<Stream>(Stream{asked.viewer, asked.request, standbys_json(controller_, asked)});
   return {.type = "text/event-stream",
           .body = stream->begin_anew(controller_),
           .headers = "X-Accel-Buffering: no\r\n",

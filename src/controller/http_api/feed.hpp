@@ -3,8 +3,7 @@
 #include <map>
 #include <tuple>
 
-#include "http/server.hpp"
-#include "http_api/records.hpp"
+#include "http_api/asked.hpp"
 #include "http_api/worker.hpp"
 
 namespace flurm::api {
@@ -14,7 +13,7 @@ class Feed {
  public:
   explicit Feed(ctld::Controller& controller) : controller_(controller), worker_(controller.loop, 10) {}
   /// The request's credential is looked at again each minute; the stream ends once it is refused.
-  http::Response open(Viewer viewer, http::Request request);
+  http::Response open(const Asked& asked);
   void stop() { worker_.stop(); }
 
  private:

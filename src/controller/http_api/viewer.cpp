@@ -49,7 +49,12 @@ Result<uid_t> sender_of(const ctld::Controller& c, const http::Request& request,
 
 /// A forwarder passes on the Host that its own client has named.
 bool names_this_socket(const ctld::Controller& c, const http::Request& request) {
-  const auto [host, port] = authority_of(request);
+  std::string_view host = header_of(request, "host"), port = request.is_encrypted ? "443" : "80";
+  if (const std::size_t colon = host.rfind(':'); colon != host.npos && !host.ends_with(']')) {
+    port = host.substr(colon + 1);
+    host = host.substr(0, colon);
+  }
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   const auto is_named = [&](const conf::ControllerHost& each) {
     return same_word(host, each.name) || same_word(host, each.addr);
   };
@@ -79,16 +84,6 @@ Result<void> check_encrypted(const ctld::Controller& c, const http::Request& req
 std::string_view header_of(const http::Request& request, const std::string& name) {
   const auto found = request.headers.find(name);
   return found == request.headers.end() ? std::string_view() : found->second;
-}
-
-Authority authority_of(const http::Request& request) {
-  std::string_view host = header_of(request, "host"), port = request.is_encrypted ? "443" : "80";
-  if (const std::size_t colon = host.rfind(':'); colon != host.npos && !host.ends_with(']')) {
-    port = host.substr(colon + 1);
-    host = host.substr(0, colon);
-  }
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  return {host, port};
 }
 
 Result<void> check_same_site(const http::Request& request) {

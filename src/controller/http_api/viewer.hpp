@@ -31,11 +31,6 @@ struct Viewer {
 };
 
 std::string_view header_of(const http::Request& request, const std::string& name);
-/// The parts of the Host header, with the scheme's default port, and without the brackets of an IPv6 address.
-struct Authority {
-  std::string_view host, port;
-};
-Authority authority_of(const http::Request& request);
 /// With a certificate, no secret that can be used again travels in clear text. Errors: access_denied.
 Result<void> check_encrypted(const ctld::Controller& controller, const http::Request& request);
 /// Another site's page cannot make a browser send a custom header. Errors: access_denied.

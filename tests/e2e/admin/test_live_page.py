@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 from unittest import mock
 
@@ -14,15 +15,16 @@ from harness.cluster import wait_for
 from harness.devices import Driver, GpuSite
 from harness.observed import ROOT, Observed, ObservedWithAccounting, ours_only, read
 from harness.ports import free_port
+from harness.tls import openssl
 
 FOLDER = os.path.join(ROOT, "tests/web_ui")
 HAPROXY = shutil.which("haproxy", path="/usr/sbin:/usr/bin")
 LONG_IDS = "FirstJobId=12345670\n"
 
 
-def browse(c, script, **variables):
+def browse(c, script, *options, **variables):
     variables |= {"CHROMIUM": shutil.which("chromium"), "FLURM": c.bin + "/flurm"}
-    print(c.run("node", f"{FOLDER}/{script}.test.js", timeout=900, env=variables))
+    print(c.run("node", *options, f"{FOLDER}/{script}.test.js", timeout=900, env=variables))
 
 
 @ours_only
@@ -73,6 +75,19 @@ class Page(unittest.TestCase):
             browse(c, "failover", PAGE_URL=f"http://127.0.0.1:{c.port}/", LOCAL_DIR=c.dir,
                    OTHER_URLS=" ".join(f"http://{each}/" for each in (*rules, *rules.values())),
                    HOST_RULES=",".join(f"MAP {name} {address}" for name, address in rules.items()))
+
+    def test_failover_with_https(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=flurm",
+                "-addext", "subjectAltName=IP:127.0.0.1,IP:127.0.0.2,IP:127.0.0.3", "-keyout", "key", "-out", "chain",
+                cwd=folder)
+        subprocess.run(["chmod", "-R", "a+rX", folder], check=True)
+        self.enterContext(mock.patch.dict(os.environ, FLURM_HTTP_CERT_FILE=folder + "/chain",
+                                          FLURM_HTTP_KEY_FILE=folder + "/key", FLURM_HTTP_CA_FILE=folder + "/chain"))
+        with Observed(1, controllers=3) as c:
+            first, *others = (f"https://127.0.0.{i}:{c.port}/" for i in (1, 2, 3))
+            browse(c, "failover", "--test-name-pattern=SIGKILL", PAGE_URL=first, OTHER_URLS=" ".join(others),
+                   LOCAL_DIR=c.dir)
 
     @unittest.skipUnless(HAPROXY, "needs HAProxy")
     def test_failover_behind_haproxy(self):

@@ -134,7 +134,8 @@ class Sessions(unittest.TestCase):
 
     def test_tickets_are_only_for_sessions_at_a_controllers_own_address(self):
         c, session = self.c, self.c.session("daemon")
-        self.assertEqual(self.standbys(session | {"Host": f"portal.example:{c.port}"}), [])
+        for host in (f"portal.example:{c.port}", "127.0.0.1:1"):
+            self.assertEqual(self.standbys(session | {"Host": host}), [], host)
         for headers in ({}, c.token("bin") | session, session | {"Host": "localhost:18080"}):
             self.assertEqual([each["ticket"] for each in self.standbys(headers)], ["", ""])
 
