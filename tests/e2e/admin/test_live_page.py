@@ -81,7 +81,8 @@ class Page(unittest.TestCase):
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=flurm",
                 "-addext", "subjectAltName=IP:127.0.0.1,IP:127.0.0.2,IP:127.0.0.3", "-keyout", "key", "-out", "chain",
                 cwd=folder)
-        subprocess.run(["chmod", "-R", "a+rX", folder], check=True)
+        os.chmod(folder, 0o755)
+        shutil.chown(folder + "/key", "slurm")
         self.enterContext(mock.patch.dict(os.environ, FLURM_HTTP_CERT_FILE=folder + "/chain",
                                           FLURM_HTTP_KEY_FILE=folder + "/key", FLURM_HTTP_CA_FILE=folder + "/chain"))
         with Observed(1, controllers=3) as c:
