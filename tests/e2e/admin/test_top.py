@@ -3,7 +3,10 @@
 import os
 import pathlib
 import pty
+import re
+import signal
 import subprocess
+import time
 import unittest
 
 from harness import runner
@@ -92,6 +95,26 @@ class Top(unittest.TestCase):
         top.see("held until")
         kill_leader(c)
         top.see("there is no quorum")
+
+    def test_clocks_stop_for_a_suspended_job_and_without_a_controller(self):
+        c, top = self.start()
+        paused = c.submit("-Jpaused", "-t1", *SLEEP)
+        c.wait_state(paused, "RUNNING")
+        c.run("scontrol", "suspend", paused)
+        c.submit("-Jrunner", *SLEEP)
+        top.see("SUSPENDED")
+        top.see("RUNNING")
+        os.kill(c.pid("flurmctld"), signal.SIGSTOP)
+        try:
+            time.sleep(8)  # top takes five seconds of silence for a failure
+            before = re.search("runner.*", top.screen())[0]
+            time.sleep(2)
+            self.assertEqual(re.search("runner.*", top.screen())[0], before)
+        finally:
+            os.kill(c.pid("flurmctld"), signal.SIGCONT)
+        minutes, seconds = map(int, c.squeue("%L", "-j", paused)[0][0].split(":"))
+        top.see(f"0:{minutes:02}:{seconds:02}")
+        self.assertIn(f", {'1 min' if minutes else f'{seconds} s'} left, suspended", c.flurm("explain"))
 
     @unittest.skipUnless(os.geteuid() == 0, "needs other users")
     def test_private_data(self):
