@@ -53,6 +53,8 @@ Result<void> backup_create(const BackupOptions& options) {
   FLURM_TRY(exec::NewFile file, exec::NewFile::replacing(options.file, 0600));
   FLURM_TRY_VOID(file.write(bytes));
   FLURM_TRY_VOID(file.commit_durably());
+  // The backup is good even if this fails, as it does with controllers before 0.5.0.
+  std::ignore = order(site, "/api/backup/written", {});
   std::printf("%s: %zu bytes\n%s", options.file.c_str(), bytes.size(), text.c_str());
   return {};
 }

@@ -185,6 +185,27 @@ TEST(Dump, styles) {
   EXPECT_EQ(dump(m.inner[0], 1, Style::indented), "number=1\ntext=\"one\"");
 }
 
+TEST(Dump, json_is_valid_for_every_description) {
+  struct Irregular {
+    std::array<std::uint32_t, 2> pair{1, 2};
+    std::array<Inner, 2> inner{{{3, "a"}, {4, "\xff"}}};
+    double infinite = std::numeric_limits<double>::infinity();
+    float undefined = std::numeric_limits<float>::quiet_NaN();
+    void code(Archive& ar) {
+      ar.begin_struct("Irregular");
+      ar.item(pair[0]);
+      ar("pair", pair);
+      ar("number", infinite);
+      ar("number", undefined);
+      ar("inner", inner);
+      ar.end_struct();
+    }
+  };
+  EXPECT_EQ(dump(Irregular(), 1, Style::json), R"({"value":1,"pair":[1,2],"number":null,"number#2":null,)"
+                                               R"("inner":[{"number":3,"text":"a"},{"number":4,"text":")"
+                                               "\xef\xbf\xbd\"}]}");
+}
+
 TEST(Dump, hides_secrets) {
   struct Login {
     std::string token;

@@ -1,13 +1,31 @@
 // codec/dump.cpp — texts of messages.
 #include "codec/dump.hpp"
 
+#include <algorithm>
+#include <cmath>
+
 #include "base/json_text.hpp"
 #include "fmt/format.h"
 
 namespace flurm::codec {
 namespace {
 constexpr std::size_t kLineTextMax = 200;  // a log line is no place for a whole job script
+
+/// What JSON needs to know about the fields of an open structure.
+struct JsonFields {
+  std::vector<std::string_view> names;
+  std::size_t value_at = 0;  // where the last field's value begins
+  bool has_several = false;  // that field has several values, which are written as a list
+};
+
+/// A thread writes one JSON dump at a time, because no description dumps anything itself.
+JsonFields& json_fields(std::size_t depth) {
+  thread_local std::vector<JsonFields> by_depth;
+  if (by_depth.size() <= depth) by_depth.resize(depth + 1);
+  return by_depth[depth];
 }
+
+}  // namespace
 
 void Dumper::line_break() {
   out_ += '\n';
@@ -15,22 +33,35 @@ void Dumper::line_break() {
 }
 
 void Dumper::lead() {
-  if (!levels_.empty()) {
-    Level& level = levels_.back();
-    if (style_ == Style::json && level.values > 0) out_ += ',';
-    if (style_ == Style::indented) {
-      if (levels_.size() > 1 || level.values > 0) line_break();
-    } else if (style_ == Style::line && level.values > 0) {
-      out_ += ' ';
-    }
-    ++level.values;
-    if (!level.list && name_) {
-      out_ += style_ == Style::json ? fmt::format("\"{}\":", name_) : fmt::format("{}=", name_);
-    } else if (level.list && style_ == Style::indented) {
-      out_ += "- ";
-    }
+  const char* name = std::exchange(name_, nullptr);
+  if (levels_.empty()) return;
+  Level& level = levels_.back();
+  const bool is_first = level.values++ == 0;
+  if (style_ == Style::indented && (levels_.size() > 1 || !is_first)) line_break();
+  if (style_ == Style::line && !is_first) out_ += ' ';
+  if (style_ != Style::json) {
+    if (!level.list && name) out_ += fmt::format("{}=", name);
+    if (level.list && style_ == Style::indented) out_ += "- ";
+    return;
   }
-  name_ = nullptr;
+  // JSON needs exactly one value for each name. A description may give a field several, as for a std::array, or repeat
+  // a name.
+  if (level.list) {
+    if (!is_first) out_ += ',';
+    return;
+  }
+  JsonFields& fields = json_fields(levels_.size());
+  const bool continues_field = !name && !is_first;
+  if (continues_field && !fields.has_several) out_.insert(fields.value_at, 1, '[');
+  if (!continues_field && fields.has_several) out_ += ']';
+  fields.has_several = continues_field;
+  if (!is_first) out_ += ',';
+  if (continues_field) return;
+  const std::string_view key = name ? name : "value";
+  const auto earlier = std::ranges::count(fields.names, key);
+  fields.names.push_back(key);
+  out_ += earlier == 0 ? fmt::format("\"{}\":", key) : fmt::format("\"{}#{}\":", key, earlier + 1);
+  fields.value_at = out_.size();
 }
 
 void Dumper::plain(std::string_view text) {
@@ -44,11 +75,13 @@ void Dumper::number(std::uint64_t v) {
 }
 
 void Dumper::f64(double& v) {
+  if (style_ == Style::json && !std::isfinite(v)) return plain("null");
   lead();
   fmt::format_to(std::back_inserter(out_), "{}", v);
 }
 
 void Dumper::f32(float& v) {
+  if (style_ == Style::json && !std::isfinite(v)) return plain("null");
   lead();
   fmt::format_to(std::back_inserter(out_), "{}", v);
 }
@@ -59,6 +92,7 @@ void Dumper::time(TimeS& v) {
 }
 
 void Dumper::quoted(std::string_view text) {
+  if (style_ == Style::json) return append_json_string(out_, as_utf8(text));
   bool cut = style_ == Style::line && text.size() > kLineTextMax;
   append_json_string(out_, cut ? text.substr(0, kLineTextMax) : text);
   if (cut) fmt::format_to(std::back_inserter(out_), "+{}", text.size() - kLineTextMax);
@@ -86,12 +120,14 @@ void Dumper::bytes(std::string& v) {
 void Dumper::open(bool list) {
   lead();
   levels_.push_back({list, false});
+  if (style_ == Style::json) json_fields(levels_.size()) = {};
   bool outermost = levels_.size() == 1;
   if (style_ == Style::json || (style_ == Style::line && !outermost)) out_ += list ? '[' : '{';
 }
 
 void Dumper::close() {
   Level level = levels_.back();
+  if (style_ == Style::json && json_fields(levels_.size()).has_several) out_ += ']';
   levels_.pop_back();
   if (style_ == Style::json || (style_ == Style::line && !levels_.empty())) out_ += level.list ? ']' : '}';
   name_ = nullptr;

@@ -43,6 +43,10 @@ io::Task<http::Response> back_up(Core& core, bool replaces_older) {
   co_return http::Response{200, "application/octet-stream", std::move(file)};
 }
 
+/// Only the client knows whether a backup has reached its disk. The audit record of this order sets the time in the
+/// state.
+io::Task<http::Response> acknowledge_backup() { co_return control_done("the backup is recorded"); }
+
 /// The file on disk may have been edited since it was read.
 io::Task<http::Response> loaded_slurm_conf(const Controller& c) {
   const std::string directory = c.config_file.substr(0, c.config_file.rfind('/') + 1);
@@ -131,6 +135,7 @@ void add_orders(Control& control, Core& core) {
   control.on("/api/backup", [&core](std::uint32_t, const Arguments& arguments) {
     return back_up(core, arguments.flag("replaces_older"));
   });
+  control.on("/api/backup/written", [](std::uint32_t, const Arguments&) { return acknowledge_backup(); });
   control.on("/api/slurm-conf",
              [&core](std::uint32_t, const Arguments&) { return loaded_slurm_conf(core.controller()); });
   control.on("/api/scheduler/run-cycle", [&core](std::uint32_t, Arguments) { return run_cycle(core); });

@@ -12,6 +12,7 @@ namespace {
 struct Exact {
   double& value;
   void code(codec::Archive& ar) {
+    if (ar.kind() == codec::Kind::dump) return ar.item(value);
     auto bits = std::bit_cast<std::uint64_t>(value);
     ar.item(bits);
     if (ar.fills()) value = std::bit_cast<double>(bits);
@@ -190,6 +191,7 @@ void fields(codec::Archive& ar, Resource& r) {
 void fields(codec::Archive& ar, Usage& u) {
   ar("raw", Exact{u.raw});
   ar("wall", Exact{u.wall});
+  if (ar.kind() == codec::Kind::dump) return ar("tres", u.tres);
   std::vector<std::uint32_t> ids;
   for (const auto& [id, amount] : u.tres) ids.push_back(id);
   ar("tres", ids);

@@ -30,6 +30,10 @@ void shared(codec::Archive& ar, const char* name, std::shared_ptr<const T>& valu
 template <class T>
 void shared_optional(codec::Archive& ar, const char* name, std::shared_ptr<const T>& value) {
   bool present = value != nullptr;
+  if (ar.kind() == codec::Kind::dump) {
+    std::optional<T> shown = present ? std::optional(*value) : std::nullopt;
+    return ar(name, codec::present_bool(shown));
+  }
   ar("present", present);
   if (present) {
     shared(ar, name, value);

@@ -24,14 +24,18 @@ void add_way(TresUsage::Way& sum, const TresUsage::Way& more) {
   if (more.total != kInfinite64) sum.total = sum.total == kInfinite64 ? more.total : sum.total + more.total;
 }
 
-void way_fields(codec::Archive& ar, TresUsage::Way& way) {
-  ar("max", way.max);
-  ar("max_node", way.max_node);
-  ar("max_task", way.max_task);
-  ar("min", way.min);
-  ar("min_node", way.min_node);
-  ar("min_task", way.min_task);
-  ar("total", way.total);
+struct WayFields {
+  TresUsage::Way& way;
+};
+
+void fields(codec::Archive& ar, WayFields& f) {
+  ar("max", f.way.max);
+  ar("max_node", f.way.max_node);
+  ar("max_task", f.way.max_task);
+  ar("min", f.way.min);
+  ar("min_node", f.way.min_node);
+  ar("min_task", f.way.min_task);
+  ar("total", f.way.total);
 }
 
 }  // namespace
@@ -55,8 +59,8 @@ void add_usage(StepUsage& sum, const StepUsage& more) {
 
 void fields(codec::Archive& ar, TresUsage& u) {
   ar("id", u.id);
-  way_fields(ar, u.in);
-  way_fields(ar, u.out);
+  ar("in", WayFields{u.in});
+  ar("out", WayFields{u.out});
 }
 
 void fields(codec::Archive& ar, StepUsage& u) {

@@ -56,6 +56,11 @@ struct UsageTable {
       ids.push_back(static_cast<std::uint32_t>(id));
       return true;
     });
+    if (ar.kind() == codec::Kind::dump) {
+      std::map<std::uint32_t, acct::Usage> pairs;
+      for (const std::uint32_t id : ids) pairs.emplace(id, *map.find(id));
+      return ar.item(pairs);
+    }
     ar.item(ids);
     for (std::uint32_t id : ids) {
       acct::Usage usage;
@@ -144,6 +149,11 @@ void fields(codec::Archive& ar, Totals& t) {
   ar("started", t.started);
   ar("ended", ended);
   ar("times", SharedList<PartitionTimes>{t.times});
+  constexpr codec::Span kRecoveries = codec::since(first_format(Rule::counts_recoveries));
+  ar("runs", t.runs, kRecoveries);
+  ar("node_events", t.node_events, kRecoveries);
+  ar("retries", t.retries, kRecoveries);
+  ar("last_backup", t.last_backup, kRecoveries);
   ended.resize(t.ended.size());
   if (ar.fills()) std::ranges::copy(ended, t.ended.begin());
 }

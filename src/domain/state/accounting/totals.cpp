@@ -94,6 +94,11 @@ void count_in_totals(ClusterState& state, const model::Job* before, const model:
     totals.ended[end] += now.pending_count();
 }
 
+void count_one(std::vector<std::uint64_t>& counts, std::size_t index) {
+  if (counts.size() <= index) counts.resize(index + 1);
+  ++counts[index];
+}
+
 static void note_gpu_use(model::JobUse& used, const model::TresUsage& tres) {
   if (tres.id == model::kGpuMemoryTres) used.gpu_memory_bytes = std::max(used.gpu_memory_bytes, tres.in.total);
   if (tres.id == model::kGpuUtilizationTres && (used.gpu_percent == kNoVal32 || tres.in.total > used.gpu_percent))

@@ -7,6 +7,7 @@
 #include "state/audit/groups.hpp"
 #include "state/audit/objects.hpp"
 #include "state/audit/state_changes.hpp"
+#include "state/rules.hpp"
 
 namespace flurm::state::audit {
 namespace {
@@ -133,6 +134,17 @@ void record_command(ClusterState& state, const ClusterState& before, const Comma
   std::ranges::move(found, std::back_inserter(request.items));
   if (request.action.empty()) request.action = action_of(command);
   if (request.result.empty()) request.result = reply.code == Errc::success ? "success" : "partial";
+  if (request.action == "backup.written" && state.follows(Rule::counts_recoveries))
+    state.totals.last_backup = state.now;
+  append(state.audit_trail, std::move(request), state.now, state.format);
+}
+
+void record_node_policy(ClusterState& state, const model::Node& before, std::string action) {
+  if (!state.follows(Rule::counts_recoveries)) return;
+  Request request{.origin = {.via = "policy", .privileged = true},
+                  .action = std::move(action),
+                  .items = {{Kind::node, before.config.name, node_changes(before, *state.node(before.id))}},
+                  .result = "success"};
   append(state.audit_trail, std::move(request), state.now, state.format);
 }
 

@@ -9,4 +9,7 @@ namespace flurm::state::audit {
 /// gets no record.
 void record_command(ClusterState& state, const ClusterState& before, const Command& command, const Reply& reply);
 
+/// BadNodes or NodeCheck has changed a node without anybody's request. `before` is the node as it was.
+void record_node_policy(ClusterState& state, const model::Node& before, std::string action);
+
 }  // namespace flurm::state::audit

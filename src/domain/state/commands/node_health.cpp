@@ -6,6 +6,7 @@
 #include "recovery/evidence.hpp"
 #include "recovery/node_policy.hpp"
 #include "recovery/retry.hpp"
+#include "state/audit/record.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/rules.hpp"
@@ -34,11 +35,12 @@ void edit_health(ClusterState& state, NodeId id, Change change) {
   edit_node(state, id, [&](Node& node) { change_health(node, change); });
 }
 
-void add_event(const ClusterState& state, NodeHealth& health, Event::Kind kind, std::string text) {
+void add_event(ClusterState& state, NodeHealth& health, Event::Kind kind, std::string text) {
   constexpr std::size_t kEventsMax = 12;
   if (health.events.size() == kEventsMax) health.events.erase(health.events.begin());
   health.events.push_back({state.now, kind, std::move(text)});
   ++health.event_count;
+  if (state.follows(Rule::counts_recoveries)) count_one(state.totals.node_events, std::to_underlying(kind));
 }
 
 void record_event(ClusterState& state, NodeId id, Event::Kind kind, const std::string& text) {
@@ -67,7 +69,9 @@ void quarantine(ClusterState& state, NodeId id, std::uint32_t quarantine_max) {
   if (evidence.empty() || !recovery::may_quarantine(*state.node(id)) ||
       recovery::count_quarantined(state.nodes) >= quarantine_max)
     return;
+  const auto before = state.nodes.get(id);
   drain(state, id, std::string(recovery::kQuarantineReason) + evidence, Stage::quarantined);
+  audit::record_node_policy(state, *before, "node.quarantine");
   record_event(state, id, Event::Kind::quarantine, fmt::format("Quarantined: {}.", evidence));
 }
 
@@ -85,7 +89,10 @@ void end_quarantine(ClusterState& state, NodeId id) {
     recovery::forget_evidence(health);  // or note_undrain() takes this for an administrator's resume
     add_event(state, health, Event::Kind::resume, "Returned to service, because it passed its check.");
   });
-  if (state.node(id)->health->stage == Stage::in_service) undrain(state, id);
+  const auto before = state.nodes.get(id);
+  if (before->health->stage != Stage::in_service) return;
+  undrain(state, id);
+  audit::record_node_policy(state, *before, "node.end_quarantine");
 }
 
 /// Empty if the check passed. None if something else has ended it.
@@ -299,6 +306,7 @@ void account_run(ClusterState& state, JobId id, Outcome outcome) {
   if (!state.follows(Rule::judges_nodes)) return;
   const auto job = state.jobs.get(id.v);
   const Node* checked = checked_node(state, *job);
+  if (!checked && state.follows(Rule::counts_recoveries)) count_one(state.totals.runs, std::to_underlying(outcome));
   if (!checked) return state.goodput.add_run(*job, outcome, weigh_run(state, *job, outcome));
   state.goodput.add_check(*job);
   end_check(state, checked->id, *job, outcome);

@@ -133,6 +133,7 @@ Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
                  fmt::format("Retry {} of {}{}{}{}.", number, state.job(id)->request->retry_count,
                              command.options.empty() ? "" : ", with " + command.options,
                              command.avoided_nodes.empty() ? "" : ", avoiding " + command.avoided_nodes, wait));
+  if (state.follows(Rule::counts_recoveries)) ++state.totals.retries;
   mail_requeue(state, *state.job(id));
   edit_job(state, id, [&](Job& job) {
     job.recovery->is_undecided = false;
