@@ -14,24 +14,23 @@ bool is_flurmctld(const std::string& program) {
   return std::filesystem::canonical(program, error).filename() == "flurmctld";
 }
 
-/// Empty if the program is missing, or a link to flurmctld, or of an unknown release.
-std::string release_of_program(const std::string& program) {
+}  // namespace
+
+std::string release_of_program(const std::string& program, const std::vector<std::string>& environment) {
   std::error_code error;
   if (!std::filesystem::exists(program, error) || is_flurmctld(program)) return "";
-  const std::string version = exec::try_program(program, {"-V"}, exec::environment_and({})).value_or("");
+  const std::string version = exec::try_program(program, {"-V"}, environment).value_or("");
   for (const std::uint16_t each : wire::kVersions)
     if (version.contains(fmt::format(" {}.", wire::release_name(each)))) return std::string(wire::release_name(each));
   return "";
 }
-
-}  // namespace
 
 Result<std::string> release_to_write(const MigrateOptions& options, const std::string& recorded) {
   if (options.force) return options.release;
   const std::string started = options.start.substr(0, options.start.find(' '));
   const bool is_named = started.ends_with("/slurmctld");
   const std::string program = is_named ? started : find_program("slurmctld", "").value_or("");
-  std::string installed = release_of_program(program);
+  std::string installed = release_of_program(program, exec::environment_and({}));
   if (installed.empty()) return options.release;
   if (!options.release.empty() && options.release != installed)
     return fail(Errc::einval,

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "cli/local_sbatch.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::cli {
@@ -23,7 +24,8 @@ Result<std::optional<std::string>> directives_of(const std::string& path) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     if (const std::size_t first = line.find_first_not_of(" \t\r"); first != line.npos && line[first] != '#') break;
-    if (line.starts_with("#SBATCH") || line.starts_with("#PBS") || line.starts_with("#BSUB"))
+    if (line.starts_with("#SBATCH") || line.starts_with("#FLURM") || line.starts_with("#PBS") ||
+        line.starts_with("#BSUB"))
       lines.append(line) += '\n';
   }
   return lines;
@@ -47,16 +49,27 @@ std::string percent_encoded(std::string_view text) {
 }  // namespace
 
 Result<void> print_availability(const ObserveOptions& options, const std::vector<std::string>& arguments) {
-  std::string text;
+  // As in sbatch, the command line overrides the environment, and that overrides the script.
+  std::string script, words;
+  for (const std::string& word : arguments.empty() ? arguments : sbatch_options_of_environment())
+    words += quoted_word(word);
   for (const std::string& word : arguments) {
     FLURM_TRY(const auto directives, word.starts_with('-') ? std::nullopt : directives_of(word));
     if (directives) {
-      text.insert(0, *directives);
+      script = "-J " + quoted_word(std::filesystem::path(word).filename().string()) + *directives;
       break;
     }
-    text += quoted_word(word);
+    words += quoted_word(word);
   }
-  return print_report(options, "/api/where", false, text.empty() ? "" : "options=" + percent_encoded(text) + "&");
+  const LocalSbatch sbatch(options.local_dir);
+  const LocalSbatch::Errors errors = sbatch.test(arguments, !script.empty());
+  std::string query;
+  for (const auto& [name, value] : {std::pair{"options", script + words},
+                                    {"release", sbatch.release()},
+                                    {"client_error", errors.own},
+                                    {"test_error", errors.controller}})
+    if (!value.empty()) query += fmt::format("{}={}&", name, percent_encoded(value));
+  return print_report(options, "/api/where", false, query);
 }
 
 }  // namespace flurm::cli

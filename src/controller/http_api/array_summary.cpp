@@ -2,12 +2,13 @@
 #include "http_api/array_summary.hpp"
 
 #include "conf/lines.hpp"
-#include "http_api/causes.hpp"
+#include "http_api/job_end.hpp"
 #include "http_api/job_request.hpp"
 
 namespace flurm::api {
 
-ArraySummary::ArraySummary(const State& state, const Viewer& viewer, JobId array) : state_(state), array_(array) {
+ArraySummary::ArraySummary(const State& state, const Viewer& viewer, JobId array)
+    : state_(state), viewer_(viewer), array_(array) {
   for (const model::Job* task : state.with_array(array)) {
     if (!task || !task->array || task->array->array_job != array || !viewer.sees(*task)) continue;
     submitted_ = std::max<std::uint64_t>(submitted_, task->array->task_count);
@@ -42,7 +43,7 @@ std::string ArraySummary::failed_tasks() const {
 }
 
 std::string ArraySummary::first_failure() const {
-  return first_failed_ ? failure_of(*first_failed_).value_or(Failure{}).text : "";
+  return first_failed_ ? cause_of_end(state_, viewer_, *first_failed_).value_or(Failure{}).text : "";
 }
 
 std::string ArraySummary::sentence() const {

@@ -29,6 +29,7 @@ class ArraySummary {
   std::string first_failure() const;
 
   const State& state_;
+  const Viewer& viewer_;
   JobId array_;
   model::Job any_task_;
   std::uint64_t submitted_ = 0, counted_ = 0;

@@ -6,6 +6,7 @@
 
 #include "conf/values.hpp"
 #include "http_api/causes.hpp"
+#include "http_api/node_health.hpp"
 #include "http_api/usage_review.hpp"
 #include "recovery/idle_gpus.hpp"
 #include "recovery/retry.hpp"
@@ -23,7 +24,7 @@ std::string attempt_label(const Attempt& attempt) {
                                   : fmt::format("{}_{}", attempt.array_job.v, attempt.task);
 }
 
-std::string how_it_ended(const Attempt& attempt) {
+std::string how_it_ended(const State& state, const Attempt& attempt, const Viewer& viewer) {
   const std::uint32_t signal = attempt.exit_code & 0x7f;
   switch (attempt.outcome) {
     case Outcome::success:
@@ -39,7 +40,9 @@ std::string how_it_ended(const Attempt& attempt) {
     case Outcome::stall:
       return "Stalled.";
     case Outcome::preempted:
-      return "Was preempted.";
+      return visible_preemptor(state, viewer, attempt.preempted_by)
+                 ? fmt::format("Was preempted by job {}.", attempt.preempted_by.v)
+                 : "Was preempted.";
     case Outcome::launch:
       return fmt::format("Could not be launched on {}.", attempt.failed_node);
     case Outcome::node:
@@ -53,41 +56,48 @@ std::string how_it_ended(const Attempt& attempt) {
   }
 }
 
-std::string attempt_text(const Attempt& attempt, const Viewer& viewer) {
-  std::string text = how_it_ended(attempt);
-  for (const std::string& part : {visible_evidence(viewer, attempt.evidence), attempt.decision})
+std::string attempt_text(const State& state, const Attempt& attempt, const Viewer& viewer) {
+  const bool may_be_node =
+      attempt.outcome == Outcome::error || attempt.outcome == Outcome::stall || attempt.outcome == Outcome::launch;
+  const std::string verdict =
+      may_be_node ? verdict_on_nodes(state, viewer, attempt.nodes, attempt.start, attempt.end) : "";
+  std::string text = how_it_ended(state, attempt, viewer);
+  for (const std::string& part : {visible_evidence(viewer, attempt.evidence), verdict, attempt.decision})
     if (!part.empty()) text += " " + part;
   return text;
 }
 
-Json attempt_json(const Attempt& attempt, const Viewer& viewer) {
+Json attempt_json(const State& state, const Attempt& attempt, const Viewer& viewer) {
   return Json::object()
       .set("job_id", attempt.job.v)
       .set("label", attempt_label(attempt))
       .set("attempt", attempt.restart_count + 1)
       .set("start_time", attempt.start)
       .set("end_time", attempt.end)
+      .set("run_seconds", attempt.run_s())
       .set("nodes", attempt.nodes)
       .set("outcome", model::outcome_name(attempt.outcome))
       .set("exit_code", exit_code_text(attempt.exit_code))
       .set("failed_node", attempt.failed_node)
-      .set("text", attempt_text(attempt, viewer));
+      .set("preempted_by", visible_preemptor(state, viewer, attempt.preempted_by))
+      .set("text", attempt_text(state, attempt, viewer));
 }
 
-std::string attempt_line(const Attempt& attempt, const Viewer& viewer, std::string_view name) {
+std::string attempt_line(const State& state, const Attempt& attempt, const Viewer& viewer, std::string_view name) {
   return printable(fmt::format("  {:>3}  {}  {:>10}  {}  {}", name, local_time_text(attempt.start),
-                               span_text(attempt.end - attempt.start), attempt.nodes, attempt_text(attempt, viewer))) +
+                               span_text(attempt.run_s()), attempt.nodes, attempt_text(state, attempt, viewer))) +
          "\n";
 }
 
-void add_timeline(Report& report, const Viewer& viewer, const AttemptList& attempts, bool has_text) {
+void add_timeline(Report& report, const State& state, const Viewer& viewer, const AttemptList& attempts,
+                  bool has_text) {
   constexpr std::size_t kShownMax = 100;
   const std::size_t omitted = attempts.size() - std::min(attempts.size(), kShownMax);
   Json list = Json::list();
   if (has_text) report.text += "\nAttempts\n" + (omitted != 0 ? fmt::format("  ({} earlier ones)\n", omitted) : "");
   for (const Attempt* each : std::span(attempts).subspan(omitted)) {
-    list.add(attempt_json(*each, viewer));
-    if (has_text) report.text += attempt_line(*each, viewer, std::to_string(each->restart_count + 1));
+    list.add(attempt_json(state, *each, viewer));
+    if (has_text) report.text += attempt_line(state, *each, viewer, std::to_string(each->restart_count + 1));
   }
   report.json.set("attempts", list);
 }
@@ -191,13 +201,43 @@ std::string visible_evidence(const Viewer& viewer, const std::string& evidence) 
   return viewer.may(Action::view_job_paths) ? evidence : "";
 }
 
+std::optional<std::uint32_t> visible_preemptor(const State& state, const Viewer& viewer, JobId preemptor) {
+  if (preemptor.v == 0) return std::nullopt;
+  const model::Job* queued = state.job(preemptor);
+  const AttemptList attempts = queued ? AttemptList() : state.attempts.of_job(preemptor);
+  const bool is_visible = queued             ? viewer.sees(*queued)
+                          : attempts.empty() ? viewer.may(Action::view_past_job)
+                                             : may_see(viewer, *attempts.back());
+  return is_visible ? std::optional(preemptor.v) : std::nullopt;
+}
+
+JobId preemptor_of(const State& state, const model::Job& job) {
+  if (job.recovery && job.recovery->preempted_by.v != 0) return job.recovery->preempted_by;
+  const AttemptList attempts = has_finished_run(job) ? attempts_of(state, job) : AttemptList();
+  return attempts.empty() ? JobId{0} : attempts.back()->preempted_by;
+}
+
+EarlierRuns earlier_runs(const State& state, const model::Job& job) {
+  EarlierRuns runs;
+  std::uint32_t count = 0;
+  for (const Attempt* each : attempts_of(state, job)) {
+    // Accounting does not always have the restart count.
+    if (each->restart_count >= job.restart_count && each->start >= job.start_time) continue;
+    ++count;
+    runs.run_s += static_cast<std::uint64_t>(std::max<std::int64_t>(each->run_s(), 0));
+    runs.lacked_memory = runs.lacked_memory || each->outcome == Outcome::memory;
+  }
+  runs.are_all_known = count >= job.restart_count;
+  return runs;
+}
+
 void add_attempts(Report& report, const State& state, const Viewer& viewer, const model::Job& job, TimeS now) {
   add_idle_gpu_status(report, job, now);
   const AttemptList attempts = attempts_of(state, job);
   const auto is_notable = [&](const Attempt* each) {
     return each->restart_count != 0 || !has_finished_run(job) || !each->decision.empty() || !each->evidence.empty();
   };
-  add_timeline(report, viewer, attempts, std::ranges::any_of(attempts, is_notable));
+  add_timeline(report, state, viewer, attempts, std::ranges::any_of(attempts, is_notable));
   add_retry_status(report, viewer, job);
 }
 
@@ -215,7 +255,7 @@ Result<Report> attempts_of_job(const State& state, const Viewer& viewer, std::st
   const std::string summary = job ? fmt::format("Job {} is {}.", job_label(**job), model::job_state_name((*job)->state))
                                   : fmt::format("Job {} is no longer in the queue.", attempt_label(*attempts.back()));
   Report report{Json::object().set("summary", summary), summary + "\n"};
-  add_timeline(report, viewer, attempts, !attempts.empty());
+  add_timeline(report, state, viewer, attempts, !attempts.empty());
   return report;
 }
 
@@ -235,8 +275,8 @@ Result<Report> attempts_on_node(const State& state, const Viewer& viewer, std::s
     ++counts[each->outcome];
     if (shown == kShownMax || !may_see(viewer, *each)) continue;
     ++shown;
-    list.add(attempt_json(*each, viewer));
-    lines += attempt_line(*each, viewer, fmt::format("{:>10}", attempt_label(*each)));
+    list.add(attempt_json(state, *each, viewer));
+    lines += attempt_line(state, *each, viewer, fmt::format("{:>10}", attempt_label(*each)));
   }
   for (const auto& [outcome, count] : counts) {
     by_outcome.set(model::outcome_name(outcome), count);

@@ -7,6 +7,19 @@ namespace flurm::api {
 /// The evidence of a stall names files.
 std::string visible_evidence(const Viewer& viewer, const std::string& evidence);
 
+/// The ID of a preempting job, unless it is 0 or the viewer may not see that job.
+std::optional<std::uint32_t> visible_preemptor(const State& state, const Viewer& viewer, JobId preemptor);
+/// Of the job's present or last run; 0 if that is not preempted, or the other job is not known.
+JobId preemptor_of(const State& state, const model::Job& job);
+
+/// The runs of a job before its last one.
+struct EarlierRuns {
+  std::uint64_t run_s = 0;  ///< their sum, without suspensions
+  bool lacked_memory = false;
+  bool are_all_known = true;
+};
+EarlierRuns earlier_runs(const State& state, const model::Job& job);
+
 /// Adds `attempts`, `retry` and `idle_gpus` to the explanation of a job. The text has them only if there is more to say
 /// than that the job ran once.
 void add_attempts(Report& report, const State& state, const Viewer& viewer, const model::Job& job, TimeS now);

@@ -5,6 +5,7 @@
 
 #include "base/time_zone.hpp"
 #include "http_api/audit_query.hpp"
+#include "state/audit/name_list.hpp"
 #include "state/audit/text.hpp"
 
 namespace flurm::api {
@@ -80,6 +81,29 @@ std::string evictions_text(const state::audit::Share& share, std::string_view wh
                      time_with_zone(share.evicted_until));
 }
 
+/// The trail has requests and quarantines, but not what else takes a node out of service, such as its silence.
+std::string unrecorded_outage(const State& state, const AuditQuery& query, const Viewer& viewer) {
+  const model::Node* node = query.kind == state::audit::Kind::node ? state.node(query.name) : nullptr;
+  if (!node || node->reason.empty() || !viewer.may(Action::view_node_events)) return "";
+  const std::string reason = state::audit::escaped(node->reason, state::audit::kValueBytesMax);
+  const auto sets_reason = [&](const state::audit::Item& item) {
+    const auto change = std::ranges::find(item.changes, "reason", &state::audit::Change::field);
+    return item.kind == state::audit::Kind::node && change != item.changes.end() && change->after == reason &&
+           state::audit::list_has(item.names, query.name);
+  };
+  for (const state::audit::Record* record : state::audit::all_records(state.audit_trail))
+    if (record->time >= node->reason_time && std::ranges::any_of(record->items, sets_reason)) return "";
+  return fmt::format("no record has the present reason of node {0}, \"{1}\" since {2}; see 'flurm explain --node {0}'",
+                     node->config.name, printable(node->reason), time_with_zone(node->reason_time));
+}
+
+std::string other_trail(const State& state, const AuditQuery& query) {
+  const bool is_about_accounts = query.kind ? *query.kind >= state::audit::Kind::account : !query.user.empty();
+  if (!state.settings.accounting || !is_about_accounts) return "";
+  return "'sacctmgr list transactions' has the changes to accounting that this trail lacks; with slurmdbd, those are "
+         "all changes by sacctmgr";
+}
+
 }  // namespace
 
 Result<Report> audit_records(const auth::Users& users, const Asked& asked) {
@@ -111,7 +135,15 @@ Result<Report> audit_records(const auth::Users& users, const Asked& asked) {
   if (next_before) report.text += fmt::format("older records match too; continue with --before {}\n", *next_before);
   const TimeS since = std::max(query.since, asked.state->now - std::int64_t{trail.limits.retention_s});
   report.text += evictions_text(trail.operators, "operators", since) + evictions_text(trail.users, "users", since);
+  Json notes = Json::list();
+  for (const std::string& note :
+       {unrecorded_outage(*asked.state, query, asked.viewer), other_trail(*asked.state, query)}) {
+    if (note.empty()) continue;
+    notes.add(note);
+    report.text += "note: " + note + "\n";
+  }
   report.json.set("records", list)
+      .set("notes", notes)
       .set("next_before", next_before)
       .set("evicted",
            Json::object().set("operators", evictions_json(trail.operators)).set("users", evictions_json(trail.users)));

@@ -1,42 +1,35 @@
 // http_api/availability.cpp — see availability.hpp.
 #include "http_api/availability.hpp"
 
-#include <ctime>
 #include <set>
 
 #include "acct/limit_reason.hpp"
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
-#include "conf/values.hpp"
 #include "fmt/ranges.h"
 #include "handlers/submit/submission.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/expected_start.hpp"
+#include "http_api/offers.hpp"
 #include "io/clock.hpp"
 #include "model/tres.hpp"
-#include "sched/types/offer.hpp"
 #include "translate/sbatch_options.hpp"
 #include "translate/scheduler_view.hpp"
 
 namespace flurm::api {
 namespace {
 
-constexpr std::size_t kPartitionsMax = 256, kForecastsMax = 32, kGpuTypesMax = 16;
+constexpr std::size_t kPartitionsMax = 256, kForecastsMax = 32, kGpuTypesMax = 16, kClientErrorBytesMax = 1000;
 /// No forecast begins when those of a request have used so much CPU time.
 constexpr std::int64_t kForecastsCpuMs = 5000;
 
-/// The smallest job of a kind: with one CPU, or also with one GPU of a type.
-struct SmallestJob {
-  std::optional<std::string> gpu_type;
-  Result<model::Job> job = fail(Errc::access_denied, "sign in to see what you can run");
-  sched::StartOffer offer{};
-};
-
 struct PartitionAnswer {
   const model::Partition* partition;
-  std::vector<SmallestJob> kinds{};  // CPUs first
+  std::vector<JobKind> kinds{};  // CPUs first
   std::optional<Result<model::Job>> requested{};
   std::optional<sched::Explanation> forecast{};  // of that job
+  std::size_t preempted = 0;                     // by that job
 };
 
 Result<std::vector<PartitionAnswer>> partitions_for(const Asked& asked, const wire::JobDesc& desc) {
@@ -58,68 +51,60 @@ Result<std::vector<PartitionAnswer>> partitions_for(const Asked& asked, const wi
       if (const model::Node* node = state.node(id); node && seen.insert(node->config.gres).second)
         for (const auto& each : model::configured_amounts(*node, state.settings.gres_types).gres)
           if (each.name == "gpu" && types.size() < kGpuTypesMax) types.insert(each.type);
-    answers.push_back({partition.get(), {SmallestJob{}}});
-    for (const std::string& type : types) answers.back().kinds.push_back({type});
+    answers.push_back({partition.get(), {JobKind{partition->name}}});
+    for (const std::string& type : types) answers.back().kinds.push_back({partition->name, type});
   }
   return answers;
 }
 
-/// The job as the controller would queue it.
-io::Task<Result<model::Job>> admitted_job(ctld::Controller& c, const Asked& asked, wire::JobDesc desc,
-                                          std::string partition) {
-  desc.partition = partition;
-  desc.script = "#!/bin/sh\n";
-  desc.environment = {"HOME=/"};
-  desc.work_dir = "/";
-  if (!desc.name) desc.name = "sbatch";
-  auto checking =
-      ctld::check_submission(c, {asked.viewer.uid, asked.viewer.gid, asked.request.peer, wire::kNewestVersion},
-                             std::move(desc), ctld::Submission::batch);
-  const ctld::Checked checked = co_await checking;
-  const auto refused = [&](const Error& error) {
-    return fail(error.code, "{}", checked.words.empty() ? std::string(errc_text(error.code)) : checked.words);
-  };
-  if (!checked.command) co_return refused(checked.command.error());
-  if (std::ranges::count(split_names(checked.command->partitions), partition) == 0)
-    co_return fail(Errc::einval, "the site moves such a job to {}", checked.command->partitions);
-  auto job = ctld::trial_job(*asked.state, *checked.command, io::now());
-  if (!job) co_return refused(job.error());
-  job->partition = partition;
-  co_return job;
+/// A job counts as accepted only if it is with each release that the viewer's sbatch may have.
+io::Task<Result<model::Job>> submitted_by_each(ctld::Controller& c, const Asked& asked,
+                                               const std::vector<std::uint16_t>& versions, const wire::JobDesc& desc) {
+  const Result<model::Job> first = co_await trial_submission(c, asked, versions.front(), desc);
+  if (versions.size() == 1) co_return first;
+  const Result<model::Job> last = co_await trial_submission(c, asked, versions.back(), desc);
+  if (first.has_value() == last.has_value()) co_return first;
+  const Error& error = (first ? last : first).error();
+  co_return fail(error.code, "{}, if sbatch is of Slurm {}; that of {} accepts it", error.text,
+                 wire::release_name(first ? versions.back() : versions.front()),
+                 wire::release_name(first ? versions.front() : versions.back()));
 }
 
-wire::JobDesc smallest_request(const wire::JobDesc& asked, const std::optional<std::string>& gpu_type) {
-  wire::JobDesc desc;
-  desc.account = asked.account;
-  desc.qos = asked.qos;
-  desc.wckey = asked.wckey;
-  desc.time_limit = desc.min_cpus = 1;
-  if (gpu_type) desc.tres_per_job = "gres:gpu:" + (gpu_type->empty() ? "" : *gpu_type + ":") + "1";
-  return desc;
-}
-
-io::Task<> admit_jobs(ctld::Controller& c, const Asked& asked, const wire::JobDesc& desc, bool has_request,
-                      std::vector<PartitionAnswer>& answers) {
+/// Sets PartitionAnswer::requested.
+io::Task<> submit_request(ctld::Controller& c, const Asked& asked, const std::vector<std::uint16_t>& versions,
+                          wire::JobDesc desc, std::vector<PartitionAnswer>& answers) {
+  // A list can be rejected although one of its partitions would take the job.
+  std::optional<Result<model::Job>> in_list;
+  if (desc.partition && answers.size() > 1) {
+    in_list = co_await submitted_by_each(c, asked, versions, desc);
+  }
+  const std::string client_error = asked.parameter("client_error");
   for (PartitionAnswer& answer : answers) {
-    for (SmallestJob& kind : answer.kinds) {
-      kind.job = co_await admitted_job(c, asked, smallest_request(desc, kind.gpu_type), answer.partition->name);
-    }
-    if (has_request) {
-      answer.requested = co_await admitted_job(c, asked, desc, answer.partition->name);
+    desc.partition = answer.partition->name;
+    Result<model::Job> job = co_await submitted_by_each(c, asked, versions, desc);
+    if (job && in_list && !*in_list) job = *in_list;
+    if (job && !client_error.empty()) job = fail(Errc::einval, "{}", client_error.substr(0, kClientErrorBytesMax));
+    if (job && std::ranges::count(split_names(job->partition), answer.partition->name) != 0)
+      job->partition = answer.partition->name;
+    answer.requested = std::move(job);
+    co_await ctld::let_others_in(c);
+  }
+}
+
+io::Task<> admit_smallest_jobs(ctld::Controller& c, OfferFinder& finder, bool names_partitions,
+                               std::vector<PartitionAnswer>& answers) {
+  for (PartitionAnswer& answer : answers) {
+    for (JobKind& kind : answer.kinds) {
+      co_await finder.admit(kind);
     }
     co_await ctld::let_others_in(c);
   }
   // As in sinfo, a partition of other groups is not listed.
-  if (!desc.partition)
+  if (!names_partitions)
     std::erase_if(answers, [](const PartitionAnswer& each) {
-      return !each.kinds[0].job && each.kinds[0].job.error().code == Errc::job_missing_required_partition_group;
+      const Result<model::Job>& job = each.kinds[0].smallest;
+      return !job && job.error().code == Errc::job_missing_required_partition_group;
     });
-}
-
-std::int64_t thread_cpu_ms() {
-  timespec used{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  return (used.tv_sec * 1000) + (used.tv_nsec / 1'000'000);
 }
 
 /// Other users have their turns between two partitions.
@@ -135,30 +120,40 @@ io::Task<> add_forecasts(WorkerGroup& workers, const sched::Limits& limits, cons
       sched::View with = ctld::scheduler_view(*asked.state);
       with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
       answer.forecast = sched::assess(planner_of_worker(), with, limits, job.id, now, local_recurrence(now));
+      add_other_obstacles(*asked.state, *asked.config, job, now, *answer.forecast);
+      if (asked.state->settings.preempt.enabled() && !answer.forecast->is_ineligible)
+        answer.preempted = trial_start(planner_of_worker(), *asked.state, limits, job, now).preempted;
       cpu_ms += thread_cpu_ms() - before_ms;
     });
     co_await forecasting;
   }
 }
 
-std::string limit_option(std::uint32_t minutes) {
-  return minutes >= kNoVal32 / 60 ? "UNLIMITED" : conf::time_text(minutes * 60);
+/// The forecasts know nothing of the options that were ignored, so a start at once needs more evidence.
+void doubt_starts(const Asked& asked, const ctld::SbatchOptions& options, std::vector<PartitionAnswer>& answers) {
+  if (options.ignored.empty()) return;
+  const std::string test_error = asked.parameter("test_error").substr(0, kClientErrorBytesMax);
+  const bool has_begin_time =
+      std::ranges::count(options.ignored, "--begin") + std::ranges::count(options.ignored, "-b") != 0;
+  for (PartitionAnswer& answer : answers) {
+    if (!answer.forecast || !(answer.forecast->starts_now || answer.preempted != 0)) continue;
+    const bool was_tested = options.job.partition || answer.partition == asked.state->default_partition();
+    if (was_tested && !test_error.empty()) {
+      answer.requested = fail(Errc::einval, "sbatch --test-only: {}", test_error);
+    } else if (has_begin_time) {
+      answer.preempted = 0;
+      answer.forecast = {.obstacles = {{model::JobReason::begin_time, "The job waits for its begin time."}}};
+    }
+  }
 }
 
-/// Runs passes: not for the loop's thread.
 class AvailabilityReport {
  public:
-  AvailabilityReport(sched::Limits limits, const Asked& asked, const ctld::SbatchOptions& options, TimeS now)
-      : view_(ctld::scheduler_view(*asked.state)),
-        limits_(std::move(limits)),
-        state_(*asked.state),
-        viewer_(asked.viewer),
-        options_(options),
-        now_(now) {}
+  AvailabilityReport(const sched::Limits& limits, const Asked& asked, const ctld::SbatchOptions& options, TimeS now)
+      : limits_(limits), state_(*asked.state), viewer_(asked.viewer), options_(options), now_(now) {}
 
-  Report make(std::vector<PartitionAnswer>& answers) && {
+  Report make(const std::vector<PartitionAnswer>& answers) && {
     const bool sees_nodes = viewer_.may(Action::view_nodes);
-    if (sees_nodes) find_offers(answers);
     Json list = Json::list();
     for (const PartitionAnswer& answer : answers) {
       const model::Partition& partition = *answer.partition;
@@ -166,7 +161,7 @@ class AvailabilityReport {
       entry.set("max_time_minutes", partition.max_time < kNoVal32 ? std::optional(partition.max_time) : std::nullopt);
       if (sees_nodes) entry.set("free", free_resources(answer));
       if (sees_nodes && viewer_.is_known()) entry.set("offers", offers(answer));
-      if (answer.requested) entry.set("request", requested_start(partition.name, *answer.requested, answer.forecast));
+      if (answer.requested) entry.set("request", requested_start(answer, *answer.requested));
       list.add(entry);
     }
     Json remarks = Json::list();
@@ -210,25 +205,11 @@ class AvailabilityReport {
     return compress_hosts_sorted(names);
   }
 
-  void find_offers(std::vector<PartitionAnswer>& answers) {
-    model::Job nobodys;  // for what is free, where no job is admitted
-    nobodys.request = std::make_shared<const model::JobRequest>();
-    std::vector<model::Job> jobs;
-    for (const PartitionAnswer& answer : answers) {
-      nobodys.partition = answer.partition->name;
-      for (const SmallestJob& kind : answer.kinds) jobs.push_back(kind.job.value_or(nobodys));
-    }
-    std::vector<sched::StartOffer> found = planner_of_worker().offers(view_, limits_, jobs, now_);
-    auto next = found.begin();
-    for (PartitionAnswer& answer : answers)
-      for (SmallestJob& kind : answer.kinds) kind.offer = std::move(*next++);
-  }
-
   Json free_resources(const PartitionAnswer& answer) {
-    const sched::FreeResources& free = answer.kinds[0].offer.free;
+    const sched::FreeResources& free = answer.kinds[0].free.free;
     Json gpus = Json::list();
     std::vector<std::string> words;
-    for (const SmallestJob& kind : std::span(answer.kinds).subspan(1)) {
+    for (const JobKind& kind : std::span(answer.kinds).subspan(1)) {
       const auto found = free.gres.find({"gpu", *kind.gpu_type});
       const std::uint64_t count = found == free.gres.end() ? 0 : found->second;
       gpus.add(Json::object().set("type", *kind.gpu_type).set("count", count));
@@ -247,62 +228,47 @@ class AvailabilityReport {
         .set("gpus", gpus);
   }
 
-  std::string command_for(const std::string& partition, const SmallestJob& kind, const sched::StartableJob& size,
-                          bool on_one_node) const {
-    const wire::JobDesc& asked = options_.job;
-    const std::string type = kind.gpu_type.value_or("");
-    return fmt::format("sbatch --partition={}{}{}{} {}{} --time={}", partition,
-                       asked.account ? " --account=" + *asked.account : "", asked.qos ? " --qos=" + *asked.qos : "",
-                       on_one_node ? " --nodes=1" : "",
-                       !kind.gpu_type ? "--ntasks="
-                       : type.empty() ? "--gpus="
-                                      : "--gpus=" + type + ":",
-                       size.count, limit_option(size.minutes));
-  }
-
-  static std::string why_none(const SmallestJob& kind) {
+  static std::string why_none(const JobKind& kind) {
     using enum model::JobReason;
-    if (!kind.job) return "rejected: " + kind.job.error().text;
-    const model::JobReason reason = kind.offer.obstacle;
-    return reason == resources  ? "busy, reserved, out of service, or planned for pending jobs"
-           : reason == priority ? "other jobs are ahead"
-                                : "it would be pending with reason " + acct::reason_name(reason);
+    if (!kind.smallest) return "rejected: " + kind.smallest.error().text;
+    const model::JobReason reason = kind.free.obstacle;
+    const std::string why = reason == resources  ? "busy, reserved, out of service, or planned for pending jobs"
+                            : reason == priority ? "other jobs are ahead"
+                                                 : "it would be pending with reason " + acct::reason_name(reason);
+    return kind.remark.empty() ? why : why + "; " + kind.remark;
   }
 
   Json offers(const PartitionAnswer& answer) {
     const std::string& partition = answer.partition->name;
     Json list = Json::list();
-    for (const SmallestJob& kind : answer.kinds) {
-      const Json about =
-          Json::object().set("resource", kind.gpu_type ? "gpus" : "cpus").set("gpu_type", kind.gpu_type.value_or(""));
-      if (!kind.job || !kind.offer.largest) {
-        const std::string type = kind.gpu_type.value_or("");
+    for (const JobKind& kind : answer.kinds) {
+      const std::string type = kind.gpu_type.value_or("");
+      const Json about = Json::object().set("resource", kind.gpu_type ? "gpus" : "cpus").set("gpu_type", type);
+      if (kind.offers.empty()) {
         list.add(Json(about).set("count", 0).set("reason", why_none(kind)));
         offers_ += line(partition, fmt::format("none{}: {}",
                                                !kind.gpu_type ? ""
                                                : type.empty() ? " with GPUs"
                                                               : " with " + type + " GPUs",
                                                why_none(kind)));
-        continue;
       }
-      for (const bool on_one_node : {true, false}) {
-        if (!on_one_node && kind.offer.largest == kind.offer.on_one_node) continue;
-        const sched::StartableJob size = on_one_node ? *kind.offer.on_one_node : *kind.offer.largest;
-        const std::string command = command_for(partition, kind, size, on_one_node);
+      for (const Offer& offer : kind.offers) {
+        const sched::StartableJob& size = offer.size;
         list.add(Json(about)
                      .set("count", size.count)
-                     .set("one_node", on_one_node)
+                     .set("one_node", offer.on_one_node)
                      .set("time_limit_minutes", size.minutes < kNoVal32 ? std::optional(size.minutes) : std::nullopt)
-                     .set("command", command));
-        offers_ += line(partition, command);
+                     .set("command", offer.command)
+                     .set("note", offer.note));
+        offers_ += line(partition, with_note(offer.command, offer.note));
       }
     }
     return list;
   }
 
-  Json requested_start(const std::string& partition, const Result<model::Job>& job,
-                       const std::optional<sched::Explanation>& forecast) {
-    if (!job || !forecast) {
+  Json requested_start(const PartitionAnswer& answer, const Result<model::Job>& job) {
+    const std::string& partition = answer.partition->name;
+    if (!job || !answer.forecast) {
       const std::string text =
           job ? fmt::format("not computed: name at most {} partitions with --partition", forecasts_)
               : "rejected: " + job.error().text;
@@ -310,16 +276,20 @@ class AvailabilityReport {
       return Json::object().set("text", text);
     }
     ++forecasts_;
-    const sched::Explanation& found = *forecast;
+    const sched::Explanation& found = *answer.forecast;
     const ExpectedStart start = expected_start(state_, viewer_, *job, found, now_);
-    const std::string text =
-        start.brief + (found.obstacles.empty() ? "" : ". " + found.obstacles[deciding_obstacle(found.obstacles)].text);
+    std::string text = start.brief;
+    if (answer.preempted != 0)
+      text = fmt::format("now, by preempting {}{}", count_text(answer.preempted, "job"),
+                         found.starts_now || !found.forecast ? "" : "; it runs " + start.brief);
+    else if (!found.obstacles.empty())
+      text += ". " + found.obstacles[deciding_obstacle(found.obstacles)].text;
+    if (job->partition != partition) text += fmt::format(" (the site moves the job to {})", job->partition);
     starts_ += line(partition, text);
-    return Json::object().set("text", text).set("start", start.json);
+    return Json::object().set("text", text).set("start", start.json).set("preempted_jobs", answer.preempted);
   }
 
-  const sched::View view_;
-  const sched::Limits limits_;
+  const sched::Limits& limits_;
   const State& state_;
   const Viewer& viewer_;
   const ctld::SbatchOptions& options_;
@@ -332,20 +302,36 @@ class AvailabilityReport {
 
 io::Task<http::Response> availability(ctld::Controller& c, WorkerGroup& workers, const Asked& asked) {
   const std::string text = asked.parameter("options");
-  const auto options = ctld::parse_sbatch_options(text);
+  const auto options = ctld::parse_sbatch_options(text, io::now());
   if (!options) co_return refusal(options.error());
   if (!text.empty() && !asked.viewer.may(Action::submit_job))
     co_return refusal(403, "sign in to see when your job would start");
   Result<std::vector<PartitionAnswer>> answers;
-  auto listing = workers.run(asked.viewer.name, [&] { answers = partitions_for(asked, options->job); });
+  Result<std::vector<std::uint16_t>> versions;
+  auto listing = workers.run(asked.viewer.name, [&] {
+    answers = partitions_for(asked, options->job);
+    versions = sbatch_versions(asked);
+  });
   co_await listing;
   if (!answers) co_return refusal(answers.error());
-  if (asked.viewer.is_known()) {
-    co_await admit_jobs(c, asked, options->job, !text.empty(), *answers);
-  }
+  if (!versions) co_return refusal(versions.error());
   const sched::Limits limits = ctld::scheduler_limits(*asked.config, c.backfill_policy);
   const TimeS now = io::now();
+  OfferFinder finder(c, workers, asked, options->job, versions->front(), limits, now);
+  if (asked.viewer.is_known()) {
+    co_await admit_smallest_jobs(c, finder, options->job.partition.has_value(), *answers);
+  }
+  if (!text.empty()) {
+    co_await submit_request(c, asked, *versions, options->job, *answers);
+  }
   co_await add_forecasts(workers, limits, asked, now, *answers);
+  doubt_starts(asked, *options, *answers);
+  std::vector<JobKind*> kinds;
+  for (PartitionAnswer& answer : *answers)
+    for (JobKind& kind : answer.kinds) kinds.push_back(&kind);
+  if (asked.viewer.may(Action::view_nodes)) {
+    co_await finder.find(kinds);
+  }
   http::Response response;
   auto reporting = workers.run(asked.viewer.name, [&] {
     response = asked.answer(AvailabilityReport(limits, asked, *options, now).make(*answers));

@@ -5,7 +5,7 @@
 
 namespace flurm::api {
 
-/// Submits nothing, but consults the job_submit plugins as `sbatch --test-only` does.
+/// Submits nothing, but runs all checks of a submission, including the job_submit plugins.
 /// Each forecast is a job of its own for `workers`.
 io::Task<http::Response> availability(ctld::Controller& controller, WorkerGroup& workers, const Asked& asked);
 

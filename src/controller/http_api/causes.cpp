@@ -5,7 +5,10 @@
 #include <cstring>
 #include <set>
 
+#include "base/words.hpp"
 #include "exec/step_requests.hpp"
+#include "state/jobs/imex_channels.hpp"
+#include "translate/scheduler_view.hpp"
 
 namespace flurm::api {
 namespace {
@@ -90,6 +93,37 @@ std::size_t deciding_obstacle(const std::vector<sched::Obstacle>& obstacles) {
   const auto best = std::ranges::min_element(worst, {}, [&](const auto& each) { return rank(each.second); });
   if (best == worst.end()) return everywhere ? everywhere.mapped() : 0;
   return everywhere && rank(everywhere.mapped()) >= rank(best->second) ? everywhere.mapped() : best->second;
+}
+
+void add_other_obstacles(const State& state, const conf::Config& config, const model::Job& job, TimeS now,
+                         sched::Explanation& found) {
+  const auto closed = ctld::completing_partitions(state, config.complete_wait, now);
+  const auto is_closed = [&](std::string_view name) { return std::ranges::count(closed, name) != 0; };
+  if (config.sched_params.reduce_completing_frag ? std::ranges::all_of(split_names(job.partition), is_closed)
+                                                 : ctld::others_complete(state, config.complete_wait, now)) {
+    found.starts_now = false;
+    found.remedies.clear();
+    found.obstacles.push_back({.reason = model::JobReason::cleaning,
+                               .text = "Scheduling is paused while other jobs are completing (CompleteWait)."});
+  }
+  // The scheduler does not know these resources; they are assigned when a start is applied.
+  const bool lacks_ports = found.starts_now && job.reason == model::JobReason::mpi_ports_busy;
+  if (lacks_ports || !find_imex_channels(state) ||
+      (found.starts_now && job.reason == model::JobReason::imex_channels)) {
+    found.starts_now = false;
+    found.remedies.clear();
+    found.obstacles.push_back(
+        {.reason = lacks_ports ? model::JobReason::mpi_ports_busy : model::JobReason::imex_channels,
+         .text = lacks_ports ? "Not enough ports of MpiParams are free." : "All IMEX channels are in use."});
+  }
+  if (found.starts_now && job.misses_deadline(now)) {
+    found.starts_now = false;
+    found.certainty = sched::Certainty::never;
+    found.obstacles.push_back({.reason = model::JobReason::deadline,
+                               .text = "The job cannot finish before its deadline.",
+                               .is_permanent = true});
+  }
+  if (!found.starts_now && found.certainty == sched::Certainty::now) found.certainty = sched::Certainty::unknown;
 }
 
 void name_awaited_jobs(const State& state, const model::Job& job, sched::Obstacle& obstacle) {

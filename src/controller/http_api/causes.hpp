@@ -8,6 +8,10 @@ namespace flurm::api {
 /// The index of the obstacle that is likely to last longest, in the partition that is least obstructed.
 std::size_t deciding_obstacle(const std::vector<sched::Obstacle>& obstacles);
 
+/// Adds what keeps a job pending although a scheduling pass does not know of it.
+void add_other_obstacles(const State& state, const conf::Config& config, const model::Job& job, TimeS now,
+                         sched::Explanation& found);
+
 /// Replaces the jobs of a dependency by those jobs and array tasks that it waits for, or that made it fail.
 void name_awaited_jobs(const State& state, const model::Job& job, sched::Obstacle& dependency);
 

@@ -31,6 +31,7 @@ void Census::count(const model::Job& job, std::int64_t sign) {
   const std::int64_t tasks = sign * job.pending_count();
   jobs[{job.partition.substr(0, job.partition.find(',')), model::job_state_name(job.state)}] += tasks;
   if (job.state.running()) running += tasks;
+  if (job.state.running() && job.recovery && job.recovery->stalled_at) stalled += tasks;
   if (!job.state.pending() || job.state.has(model::job_flag::revoked)) return;
   pending += tasks;
   reasons[job.reason] += tasks;

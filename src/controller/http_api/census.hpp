@@ -16,6 +16,7 @@ class Census {
   std::map<std::pair<std::string, std::string_view>, std::int64_t> jobs;
   std::map<model::JobReason, std::int64_t> reasons;  ///< of pending jobs
   std::int64_t running = 0, pending = 0;
+  std::int64_t stalled = 0;                        ///< of the running jobs
   std::map<std::string_view, std::int64_t> nodes;  ///< by node_state()
   std::int64_t all_nodes = 0, nodes_with_jobs = 0;
   std::int64_t silent_nodes = 0, silent_nodes_with_jobs = 0;  ///< not responding

@@ -2,23 +2,32 @@
 #include "http_api/explanation.hpp"
 
 #include "acct/limit_reason.hpp"
-#include "base/words.hpp"
 #include "http_api/attempts.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/expected_start.hpp"
+#include "http_api/job_end.hpp"
 #include "http_api/job_request.hpp"
+#include "http_api/other_qos.hpp"
 #include "http_api/priorities.hpp"
 #include "http_api/usage_review.hpp"
 #include "leader/scheduler.hpp"
 #include "model/dependency.hpp"
 #include "sched/types/explain.hpp"
-#include "state/jobs/imex_channels.hpp"
 #include "state/jobs/retries.hpp"
 
 namespace flurm::api {
 namespace {
 
 constexpr std::size_t kJobsInText = 3;
+
+/// What preemption has to do with a remedy, by Remedy::option.
+using RemedyNotes = std::map<std::string, std::string>;
+
+std::string ending_text(const model::Job& job) {
+  const auto code = own_exit_code(job);
+  return fmt::format("ended as {}{}", model::job_state_name({job.state.base, 0}),
+                     code ? " with exit code " + *code : "");
+}
 
 class Explainer {
  public:
@@ -28,7 +37,7 @@ class Explainer {
     out_.json.set("job", job_json(state, job));
   }
 
-  Report waiting(const sched::Explanation& found) && {
+  Report waiting(const sched::Explanation& found, const RemedyNotes& notes) && {
     begin(found.starts_now ? "will start in the next scheduling cycle."
                            : fmt::format("is pending, submitted {} ago.", span_text(now_ - job_.submit_time)));
     Json obstacles = Json::list();
@@ -43,7 +52,7 @@ class Explainer {
     out_.json.set("start", start.json);
     out_.text += "\nExpected start\n";
     for (const std::string& line : start.lines) say("  " + line);
-    add_remedies(found);
+    add_remedies(found, notes);
     if (found.obstacles.size() > 1) out_.text += "\nOther reasons\n";
     for (std::size_t i = 0; i < found.obstacles.size(); ++i)
       if (i != cause) say_obstacle(found.obstacles[i], false);
@@ -61,27 +70,34 @@ class Explainer {
     array_ = details.array;
     const auto limit = time_limit_of(state_, job_);
     const std::string ran = span_text(job_.run_time(now_)), nodes = job_.allocation ? job_.allocation->nodes : "";
+    const auto left = time_left_of(state_, job_, now_);
+    const auto exit_code = own_exit_code(job_);
+    if (exit_code) out_.json.set("exit_code", *exit_code);
+    if (const auto other = visible_preemptor(state_, viewer_, preemptor_of(state_, job_)))
+      out_.json.set("preempted_by", *other);
     if (job_.state.ended())
-      begin(!job_.allocation
-                ? fmt::format("ended as {} before it {}.", model::job_state_name({job_.state.base, 0}),
-                              job_.restart_count == 0 ? "started" : "could run again")
-                : fmt::format("ended as {} with exit code {} after {} on {}.",
-                              model::job_state_name({job_.state.base, 0}), exit_code_text(job_.exit_code), ran, nodes));
+      begin(!job_.allocation ? fmt::format("ended as {} before it {}.", model::job_state_name({job_.state.base, 0}),
+                                           job_.restart_count == 0 ? "started" : "could run again")
+                             : fmt::format("{} after {} on {}.", ending_text(job_), ran, nodes));
     else if (state::is_undecided(job_))
       begin("has failed. It may be retried when its nodes have cleaned up.");
     else if (job_.state.completing())
       begin("was requeued and is waiting for its nodes to finish cleaning up.");
+    else if (is_being_preempted(job_))
+      begin(fmt::format("is being preempted by {}, after {} on {}. Its grace time ends at {}.",
+                        preemptor_text(state_, viewer_, job_), ran, nodes, moment_text(job_.end_time, now_)));
     else if (job_.state.has(model::job_flag::configuring))
       begin(
           fmt::format("is allocated {} and is waiting for the nodes to boot or for PrologSlurmctld to finish.", nodes));
     else if (job_.state.suspended())
-      begin(job_.waits_turn ? "is suspended while other jobs use its cores."
-                            : "is suspended until an operator resumes it.");
+      begin(fmt::format("is suspended {}. It has run for {} on {}{}.",
+                        job_.waits_turn ? "while other jobs use its cores" : "until an operator resumes it", ran, nodes,
+                        left ? fmt::format(", and has {} left", span_text(*left)) : ""));
     else
       begin(fmt::format(
           "has been running for {} on {} {}.", ran, nodes,
           limit ? "and reaches its time limit at " + moment_text(job_.end_time, now_) : "without a time limit"));
-    if (const std::optional<Failure> failure = cause_of_end(details)) {
+    if (const std::optional<Failure> failure = shown_failure(details)) {
       out_.json.set("failure", Json::object().set("kind", failure->kind).set("text", failure->text));
       out_.text += "\nCause\n";
       say("  " + failure->text);
@@ -92,14 +108,14 @@ class Explainer {
       say("  " + text);
     }
     if (details.usage && details.usage->wait) add_wait(*details.usage->wait);
-    if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit);
+    if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit, earlier_runs(state_, job_));
     if (details.usage) review_live_usage(out_, job_, *details.usage);
     add_attempts(out_, state_, viewer_, job_, now_);
     add_request(out_, state_, viewer_, job_);
     if (!array_) return std::move(out_);
     out_.json.set("array", array_->json());
     out_.text = array_->text();
-    if (const auto failure = array_->first_failed() ? std::nullopt : cause_of_end(details))
+    if (const auto failure = array_->first_failed() ? std::nullopt : shown_failure(details))
       say(fmt::format("  {}: {}", job_label(job_), failure->text));
     return std::move(out_);
   }
@@ -118,14 +134,9 @@ class Explainer {
   }
 
  private:
-  std::optional<Failure> cause_of_end(const RunDetails& details) const {
-    const bool with_paths = viewer_.may(Action::view_job_paths);
-    if (array_ && array_->first_failed()) return failure_of(*array_->first_failed(), with_paths);
-    if (const auto evidence = evidence_of_end(state_, job_, model::Outcome::stall))
-      return Failure{"stall", "The job stalled. " + visible_evidence(viewer_, *evidence)};
-    if (const auto evidence = evidence_of_end(state_, job_, model::Outcome::idle_gpus))
-      return Failure{"idle_gpus", "The site cancels jobs that leave their GPUs idle. " + *evidence};
-    return failure_of(job_, with_paths, details.canceller);
+  std::optional<Failure> shown_failure(const RunDetails& details) const {
+    if (array_ && array_->first_failed()) return cause_of_end(state_, viewer_, *array_->first_failed());
+    return cause_of_end(state_, viewer_, job_, details.canceller);
   }
 
   void add_wait(const Error& wait) {
@@ -179,7 +190,7 @@ class Explainer {
     say(summary);
   }
 
-  void add_remedies(const sched::Explanation& found) {
+  void add_remedies(const sched::Explanation& found, const RemedyNotes& notes) {
     Json options = Json::list(), changes = Json::list();
     std::optional<bool> section;
     for (const sched::Remedy& each : found.remedies) {
@@ -190,8 +201,13 @@ class Explainer {
                                            : "\nAny one of these changes would start the job now\n";
       const std::string command = update_command(job_, each.update);
       if (each.starts_now) options.add(each.option);
-      changes.add(Json::object().set("text", each.text).set("command", command).set("starts_now", each.starts_now));
-      say(fmt::format("  {:<22} {}", each.text, command.empty() ? "(submit the job again)" : command));
+      const std::string note = notes.contains(each.option) ? notes.at(each.option) : "";
+      changes.add(Json::object()
+                      .set("text", each.text)
+                      .set("command", command)
+                      .set("starts_now", each.starts_now)
+                      .set("note", note));
+      say(fmt::format("  {:<22} {}", each.text, with_note(command.empty() ? "(submit the job again)" : command, note)));
     }
     out_.json.set("remedies", options).set("changes", changes);
   }
@@ -223,11 +239,12 @@ class Explainer {
 
   std::string role_of(const model::Job& other, const sched::Obstacle& in) const {
     if (other.state.pending()) return fmt::format("is pending with priority {}", priorities_->of(other).total);
-    if (other.state.ended() || !other.allocation)
-      return fmt::format("ended as {} with exit code {}", model::job_state_name({other.state.base, 0}),
-                         exit_code_text(other.exit_code));
-    const std::string until =
-        time_limit_of(state_, other) ? "until " + moment_text(other.end_time, now_) : "without a time limit";
+    if (other.state.ended() || !other.allocation) return ending_text(other);
+    const std::string until = is_being_preempted(other)
+                                  ? "and is being preempted, until " + moment_text(other.end_time, now_)
+                              : other.state.suspended()      ? "and is suspended"
+                              : time_limit_of(state_, other) ? "until " + moment_text(other.end_time, now_)
+                                                             : "without a time limit";
     if (in.reason == model::JobReason::licenses) return fmt::format("holds {} {}", other.licenses(), until);
     std::map<std::string, std::uint64_t> gres;
     for (const model::NodeShare& share : other.allocation->shares)
@@ -310,33 +327,24 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
                    const model::BackfillPolicy& policy, const Viewer& viewer, const model::Job& job,
                    const ArraySummary* array, TimeS now) {
   if (is_elsewhere(job) || !job.state.pending()) return run_explanation(state, viewer, job, {}, now);
-  sched::Explanation found = sched::explain(planner, ctld::scheduler_view(state),
-                                            ctld::scheduler_limits(config, policy), job.id, now, local_recurrence(now));
+  const sched::Limits limits = ctld::scheduler_limits(config, policy);
+  sched::Explanation found =
+      sched::explain(planner, ctld::scheduler_view(state), limits, job.id, now, local_recurrence(now));
   if (job.priority == 0 && job.state_desc.str().ends_with("failed requeued held"))
     explain_automatic_hold(state, job, found.obstacles.front());
   for (sched::Obstacle& each : found.obstacles)  // another component's dependencies have another text
     if (each.detail == "Dependency=" + model::dependencies_text(job.dependencies)) name_awaited_jobs(state, job, each);
-  const auto closed = ctld::completing_partitions(state, config.complete_wait, now);
-  const auto is_closed = [&](std::string_view name) { return std::ranges::count(closed, name) != 0; };
-  if (config.sched_params.reduce_completing_frag ? std::ranges::all_of(split_names(job.partition), is_closed)
-                                                 : ctld::others_complete(state, config.complete_wait, now)) {
-    found.starts_now = false;
-    found.remedies.clear();
-    found.obstacles.push_back({.reason = model::JobReason::cleaning,
-                               .text = "Scheduling is paused while other jobs are completing (CompleteWait)."});
-  }
-  // The scheduler does not know these resources; they are assigned when a start is applied.
-  const bool lacks_ports = found.starts_now && job.reason == model::JobReason::mpi_ports_busy;
-  if (lacks_ports || !find_imex_channels(state) ||
-      (found.starts_now && job.reason == model::JobReason::imex_channels)) {
-    found.starts_now = false;
-    found.remedies.clear();
-    found.obstacles.push_back(
-        {.reason = lacks_ports ? model::JobReason::mpi_ports_busy : model::JobReason::imex_channels,
-         .text = lacks_ports ? "Not enough ports of MpiParams are free." : "All IMEX channels are in use."});
-  }
-  if (!found.starts_now && found.certainty == sched::Certainty::now) found.certainty = sched::Certainty::unknown;
-  Report report = Explainer(state, viewer, job, now).waiting(found);
+  RemedyNotes notes;
+  for (const sched::Remedy& each : found.remedies)
+    if (each.changed.partition != job.partition) notes[each.option] = preemption_note(state, each.changed, {});
+  if (!found.starts_now && !found.is_ineligible && viewer.may(Action::inspect_job, job))
+    for (QosRemedy& each : other_qos_remedies(planner, state, config, limits, job, now)) {
+      notes[each.remedy.option] = std::move(each.note);
+      found.remedies.insert(std::ranges::find(found.remedies, false, &sched::Remedy::starts_now),
+                            std::move(each.remedy));
+    }
+  add_other_obstacles(state, config, job, now, found);
+  Report report = Explainer(state, viewer, job, now).waiting(found, notes);
   if (!array) return report;
   report.json.set("array", array->json());
   report.text = array->text() + "\n" + report.text;

@@ -4,7 +4,9 @@
 #include "acct/limit_reason.hpp"
 #include "conf/lines.hpp"
 #include "http_api/monitoring.hpp"
+#include "io/clock.hpp"
 #include "model/waiting_users.hpp"
+#include "recovery/node_policy.hpp"
 
 namespace flurm::api {
 namespace {
@@ -111,6 +113,38 @@ void add_nodes(Exposition& out, const Census& census) {
   by_state("gpus", "GPUs by state", &Load::gpus, 1);
 }
 
+/// One value for each of `first` to `last`, which index `counts`.
+template <class Enum>
+void add_counts(Exposition& out, const std::vector<std::uint64_t>& counts, std::string_view name, Enum first, Enum last,
+                std::string_view (*word)(Enum)) {
+  for (std::size_t i = std::to_underlying(first); i <= std::to_underlying(last); ++i)
+    out.value(i < counts.size() ? counts[i] : 0, label(name, word(static_cast<Enum>(i))));
+}
+
+void add_reliability(Exposition& out, const Observed& now) {
+  using Event = model::NodeHealth::Event::Kind;
+  const state::Totals& totals = now.state.totals;
+  out.counter("job_runs_ended_total", "Runs of jobs that have ended, by outcome, also if the job was requeued");
+  add_counts(out, totals.runs, "outcome", model::Outcome::success, model::Outcome::idle_gpus, model::outcome_name);
+  out.counter("job_retries_total", "Retries of failed runs").value(totals.retries);
+  out.gauge("jobs_stalled", "Running jobs that have stalled").value(now.census.stalled);
+  out.counter("node_health_events_total", "Suspects, quarantines, checks and other events of the nodes' health");
+  add_counts(out, totals.node_events, "event", Event::suspect, Event::resume, model::event_name);
+  std::size_t suspects = 0, failed_checks = 0;
+  now.state.nodes.for_each([&, time = io::now()](std::uint64_t, const auto& node) {
+    if (node->removed || !node->health) return true;
+    if (!node->health->check_failure.empty()) ++failed_checks;
+    if (node->health->is_reported && !recovery::is_quarantined(*node) && !recovery::suspicion(*node, time).empty())
+      ++suspects;
+    return true;
+  });
+  out.gauge("nodes_quarantined", "Nodes in quarantine").value(recovery::count_quarantined(now.state.nodes));
+  out.gauge("nodes_suspect", "Nodes that were reported as suspects, and are not in quarantine").value(suspects);
+  out.gauge("nodes_check_failed", "Nodes whose last check has failed").value(failed_checks);
+  out.gauge("last_backup_time_seconds", "When the newest backup was written, as a Unix timestamp; 0 if there is none")
+      .value(totals.last_backup.v);
+}
+
 void add_siblings(Exposition& out, const fed::Federation& federation) {
   const auto name = [&](model::ClusterId id) { return label("sibling", federation.names(model::cluster_bit(id))); };
   out.gauge("federation_sibling_reachable", "1 if this sibling cluster is reachable");
@@ -182,6 +216,7 @@ std::string metrics(const Observed& now, MetricsFormat format) {
   if (now.process.serves) {
     add_jobs(out, now);
     add_nodes(out, now.census);
+    add_reliability(out, now);
     add_siblings(out, now.state.federation);
   }
   add_log(out, now.process);

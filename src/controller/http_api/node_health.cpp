@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/hostlist.hpp"
 #include "http_api/usage_review.hpp"
 #include "recovery/evidence.hpp"
 #include "translate/node_actions.hpp"
@@ -62,6 +63,27 @@ NodeStatus status_of_node(const model::Node& node, const conf::RecoveryPolicy& p
   return {.text = "Nothing speaks against this node."};
 }
 
+/// None for a node that can take jobs.
+std::optional<NodeStatus> outage_of(const model::Node& node) {
+  const std::string_view state = node_state(node);
+  if (state == "idle" || state == "mixed" || state == "allocated") return std::nullopt;
+  std::string text = fmt::format("The node is {}", state == "future" ? "in state FUTURE" : state);
+  std::ranges::replace(text, '_', ' ');
+  if (node.has(model::node_flag::no_respond) && !node.asleep()) text += " and not responding";
+  if (!node.reason.empty())
+    text += fmt::format(". Reason, since {}: {}", local_time_text(node.reason_time), node.reason);
+  return NodeStatus{state == "down" ? "down" : "unavailable", text + "."};
+}
+
+/// Whether the event says that the node is bad, and how.
+std::string_view verdict_of(const model::NodeHealth::Event& event) {
+  using enum model::NodeHealth::Event::Kind;
+  return event.kind == quarantine     ? "was quarantined"
+         : event.kind == check_failed ? "failed its check"
+         : event.kind == suspect      ? "became a suspect"
+                                      : "";
+}
+
 Json status_json(const model::Node& node, const NodeStatus& status) {
   return Json::object()
       .set("node", node.config.name)
@@ -82,6 +104,10 @@ void add_node_health(Report& report, const State& state, const Viewer& viewer, c
     status.text = "Jobs have failed here. PrivateData hides the details.";
   const bool shows_evidence = may_see_failures && policy.bad_nodes.mode != PolicyMode::off;
   const std::string evidence = shows_evidence ? recovery::evidence_text(health, now) : "";
+  if (const auto outage = outage_of(node); outage && status.word == "ok")
+    status = *outage;
+  else if (outage && (outage->word == "down" || !recovery::is_quarantined(node)))
+    status.text = outage->text + " " + status.text;
   std::string text = "\nHealth\n  " + printable(status.text) + "\n";
   if (!evidence.empty() && status.word != "suspect" && status.word != "quarantined")
     text += fmt::format("  Too little evidence for a quarantine: {}.\n", evidence);
@@ -127,6 +153,29 @@ Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, 
               .set("node_check_mode", checks)
               .set("nodes", list),
           summary + (lines.empty() ? "\n" : fmt::format("\n\n{:<16} {:<12} DETAILS\n{}", "NODE", "STATUS", lines))};
+}
+
+std::string verdict_on_nodes(const State& state, const Viewer& viewer, const std::string& nodes, TimeS start,
+                             TimeS end) {
+  using Kind = model::NodeHealth::Event::Kind;
+  constexpr std::int64_t kRelatedS = std::int64_t{24} * 3600;
+  std::string text;
+  for (const std::string& name : expand_hosts(nodes).value_or(std::vector<std::string>())) {
+    const model::Node* node = state.node(name);
+    if (!node || !node->health) continue;
+    for (const model::NodeHealth::Event& event : node->health->events) {
+      if (event.time < start || (event.time == start && event.kind == Kind::resume)) continue;
+      if (event.time > end + kRelatedS || event.kind == Kind::resume) break;
+      // sinfo shows a present quarantine too.
+      const bool is_present = event.kind == Kind::quarantine && recovery::is_quarantined(*node);
+      if (verdict_of(event).empty() || !viewer.may(is_present ? Action::view_nodes : Action::view_node_events))
+        continue;
+      text =
+          fmt::format("Node {} {} at {}, and may be the cause.", name, verdict_of(event), local_time_text(event.time));
+      if (event.kind == Kind::quarantine) return text;
+    }
+  }
+  return text;
 }
 
 void add_failed_nodes(Report& report, const State& state, PolicyMode mode, const model::Job& job, TimeS now) {

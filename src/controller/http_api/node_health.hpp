@@ -15,4 +15,9 @@ Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, 
 /// Adds `failed_nodes` to the explanation of a job: those on which its user's runs keep failing.
 void add_failed_nodes(Report& report, const State& state, conf::PolicyMode mode, const model::Job& job, TimeS now);
 
+/// For a run that failed on these nodes: a sentence if one of them was found bad during the run or within a day of its
+/// end, and otherwise nothing.
+std::string verdict_on_nodes(const State& state, const Viewer& viewer, const std::string& nodes, TimeS start,
+                             TimeS end);
+
 }  // namespace flurm::api

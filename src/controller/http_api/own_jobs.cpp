@@ -4,6 +4,7 @@
 #include "acct/limit_reason.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/expected_start.hpp"
+#include "http_api/job_end.hpp"
 #include "http_api/usage_review.hpp"
 #include "io/clock.hpp"
 #include "translate/scheduler_view.hpp"
@@ -105,6 +106,17 @@ UserJobs jobs_of_user(const Asked& asked) {
   return jobs;
 }
 
+std::string run_text(const Asked& asked, const model::Job& job, TimeS now) {
+  const State& state = *asked.state;
+  if (job.state.completing()) return "requeued; its nodes are cleaning up";
+  std::string text = fmt::format("{} on {}", span_text(job.run_time(now)), job.allocation ? job.allocation->nodes : "");
+  if (is_being_preempted(job))
+    return fmt::format("{}, being preempted by {} in {}", text, preemptor_text(state, asked.viewer, job),
+                       span_text(job.end_time - now));
+  if (const auto left = time_left_of(state, job, now)) text += fmt::format(", {} left", span_text(*left));
+  return text + (job.state.suspended() ? ", suspended" : "");
+}
+
 Report report_on(const Asked& asked, const UserJobs& jobs, const std::vector<PendingGroup>& groups, TimeS now) {
   const State& state = *asked.state;
   const std::string other = asked.parameter("user"), user = other.empty() ? asked.viewer.name : other;
@@ -112,15 +124,12 @@ Report report_on(const Asked& asked, const UserJobs& jobs, const std::vector<Pen
       "User {} has {} running and {} pending{}.", user, count_text(jobs.running.size(), "job"), jobs.pending_count,
       jobs.failed.empty() ? "" : fmt::format("; {} failed recently", jobs.failed.size()));
   Report out{Json::object().set("summary", summary), printable(summary) + "\n"};
-  out.json.set("running", listed(out, state, "Running", jobs.running, [&](const model::Job& job) {
-                 const auto left_s = time_left_of(state, job, now);
-                 return fmt::format(
-                     "{} on {}{}{}", span_text(job.run_time(now)), job.allocation ? job.allocation->nodes : "",
-                     left_s ? ", " + span_text(*left_s) + " left" : "", job.state.suspended() ? ", suspended" : "");
-               }));
+  out.json.set("running", listed(out, state, "Running", jobs.running,
+                                 [&](const model::Job& job) { return run_text(asked, job, now); }));
   out.json.set("pending", pending_groups(out, asked, groups, now));
-  out.json.set("failed", listed(out, state, "Failed", jobs.failed,
-                                [](const model::Job& job) { return failure_of(job, true).value_or(Failure{}).text; }));
+  out.json.set("failed", listed(out, state, "Failed", jobs.failed, [&](const model::Job& job) {
+                 return cause_of_end(state, asked.viewer, job).value_or(Failure{}).text;
+               }));
   out.json.set("counts", Json::object()
                              .set("running", jobs.running.size())
                              .set("pending", jobs.pending_count)
@@ -145,6 +154,7 @@ io::Task<Report> own_jobs(WorkerGroup& workers, sched::Limits limits, const Aske
     if (!view.pending.find(group.first->id.v)) continue;
     auto assessing = workers.run(asked.viewer.name, [&] {
       group.assessment = sched::assess(planner_of_worker(), view, limits, group.first->id, now, local_recurrence(now));
+      add_other_obstacles(*asked.state, *asked.config, *group.first, now, *group.assessment);
     });
     co_await assessing;
   }

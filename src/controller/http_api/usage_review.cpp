@@ -32,7 +32,8 @@ std::string memory_use_text(std::uint64_t used_mib, std::uint64_t allocated_mib)
 
 }  // namespace
 
-void review_ended_run(Report& out, const model::Job& job, std::optional<std::uint32_t> limit) {
+void review_ended_run(Report& out, const model::Job& job, std::optional<std::uint32_t> limit,
+                      const EarlierRuns& earlier) {
   constexpr std::uint64_t kMeaningfulS = 60, kLeastMib = 100;
   const auto ran_s = static_cast<std::uint64_t>(std::max<std::int64_t>(job.run_time(job.end_time), 0));
   const std::uint64_t divisor_s = std::max<std::uint64_t>(ran_s, 1);
@@ -63,21 +64,23 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
 
   const std::optional<Failure> failure = failure_of(job);
   const bool has_succeeded = !failure && step_failure_of(job).empty();
-  const bool is_telling = has_succeeded && ran_s >= kMeaningfulS;
-  const std::uint64_t minutes = ran_s * 5 / 4 / 60 + 2, mib = std::max(used_mib * 5 / 4, kLeastMib),
+  // A run may have resumed from a checkpoint, so the work is that of all runs. Only the last one's usage is known.
+  const bool is_typical = earlier.are_all_known && earlier.run_s <= ran_s;
+  const bool is_telling = has_succeeded && is_typical && ran_s >= kMeaningfulS;
+  const std::uint64_t minutes = (earlier.run_s + ran_s) * 5 / 4 / 60 + 2, mib = std::max(used_mib * 5 / 4, kLeastMib),
                       busy = cpu_ms * 5 / 4 / divisor_s / 1000 + 1;
-  review.advise(
-      job.state.base == model::JobBase::timeout && limit,
-      fmt::format("--time={} or more: the job reached its time limit.", std::max<std::uint64_t>(limit_s / 30, 1)));
+  review.advise(job.state.base == model::JobBase::timeout && limit,
+                fmt::format("--time={} or more: the job reached its time limit.",
+                            std::max<std::uint64_t>((limit_s / 30) + (earlier.run_s / 60), 1)));
   review.advise(failure && failure->kind == "memory" && node_mib != 0,
                 fmt::format("--mem={}M or more: the job ran out of memory.", std::max(node_mib * 2, used_mib * 5 / 4)));
-  review.advise(has_succeeded && (!limit || minutes * 2 <= *limit),
+  review.advise(has_succeeded && earlier.are_all_known && (!limit || minutes * 2 <= *limit),
                 fmt::format("--time={}: a shorter time limit makes the job easier to backfill.", minutes));
-  review.advise(is_telling && used_mib != 0 && mib * 2 <= node_mib,
+  review.advise(is_telling && !earlier.lacked_memory && used_mib != 0 && mib * 2 <= node_mib,
                 fmt::format("--mem={}M, unless memory usage peaked between samples.", mib));
   review.advise(is_telling && cpu_ms != 0 && busy * 2 <= cpus,
                 fmt::format("Request {}, or make the program use all {}.", count_text(busy, "CPU"), cpus));
-  review.advise(has_gpu_use && gpu_percent == 0,
+  review.advise(is_typical && has_gpu_use && gpu_percent == 0,
                 fmt::format("No sample showed any use of the job's {}. Request none, or check that the program finds "
                             "the GPUs.",
                             count_text(gpus, "GPU")));

@@ -3,16 +3,24 @@
 
 #include <algorithm>
 
+#include "base/hostlist.hpp"
 #include "base/numbers.hpp"
 #include "base/words.hpp"
 #include "conf/retry_options.hpp"
 #include "conf/values.hpp"
 #include "model/job.hpp"
+#include "model/job_size.hpp"
 
 namespace flurm::ctld {
 namespace {
 
 using wire::JobDesc;
+
+/// A request while its options are read.
+struct PartialJob : JobDesc {
+  TimeS now;
+  std::optional<std::string> gres;  ///< joins the GPUs of --gpus-per-node in the end
+};
 
 constexpr std::string_view kOneMemoryOption = "--mem, --mem-per-cpu and --mem-per-gpu are mutually exclusive";
 
@@ -36,27 +44,27 @@ Result<std::uint64_t> size_in_mib(std::string_view text) {
 }
 
 template <auto field>
-Result<void> set_text(JobDesc& job, std::string_view value) {
+Result<void> set_text(PartialJob& job, std::string_view value) {
   job.*field = std::string(value);
   return {};
 }
 
 template <auto field, std::uint64_t flag = 0>
-Result<void> set_count(JobDesc& job, std::string_view value) {
+Result<void> set_count(PartialJob& job, std::string_view value) {
   FLURM_TRY(job.*field, positive_count<std::remove_reference_t<decltype(job.*field)>>(value));
   job.bitflags |= flag;
   return {};
 }
 
 template <auto field>
-Result<void> set_minutes(JobDesc& job, std::string_view value) {
+Result<void> set_minutes(PartialJob& job, std::string_view value) {
   FLURM_TRY(job.*field, conf::parse_time_min(value));
   if (job.*field == 0) job.*field = kInfinite32;
   return {};
 }
 
 template <std::uint64_t per_cpu>
-Result<void> set_memory(JobDesc& job, std::string_view value) {
+Result<void> set_memory(PartialJob& job, std::string_view value) {
   FLURM_TRY(const std::uint64_t mib, size_in_mib(value));
   if (job.mem_per_tres || (job.pn_min_memory != kNoVal64 && (job.pn_min_memory & model::kMemoryPerCpu) != per_cpu))
     return fail(Errc::einval, "{}", kOneMemoryOption);
@@ -70,32 +78,32 @@ void add_gres(std::optional<std::string>& list, std::string_view prefix, std::st
 }
 
 template <auto field>
-Result<void> set_gpus(JobDesc& job, std::string_view value) {
+Result<void> set_gpus(PartialJob& job, std::string_view value) {
   (job.*field).reset();
   add_gres(job.*field, "gres:gpu:", value);
   return {};
 }
 
-Result<void> set_gres(JobDesc& job, std::string_view value) {
-  job.tres_per_node.reset();
-  if (!same_word(value, "none")) add_gres(job.tres_per_node, "gres:", value);
+Result<void> set_gres(PartialJob& job, std::string_view value) {
+  job.gres.reset();
+  if (!same_word(value, "none")) job.gres = value;
   return {};
 }
 
-Result<void> set_memory_per_gpu(JobDesc& job, std::string_view value) {
+Result<void> set_memory_per_gpu(PartialJob& job, std::string_view value) {
   FLURM_TRY(const std::uint64_t mib, size_in_mib(value));
   if (job.pn_min_memory != kNoVal64) return fail(Errc::einval, "{}", kOneMemoryOption);
   job.mem_per_tres = fmt::format("gres:gpu:{}", mib);
   return {};
 }
 
-Result<void> set_tmp_disk(JobDesc& job, std::string_view value) {
+Result<void> set_tmp_disk(PartialJob& job, std::string_view value) {
   FLURM_TRY(const std::uint64_t mib, size_in_mib(value));
   job.pn_min_tmp_disk = static_cast<std::uint32_t>(std::min<std::uint64_t>(mib, kNoVal32 - 1));
   return {};
 }
 
-Result<void> set_nodes(JobDesc& job, std::string_view value) {
+Result<void> set_nodes(PartialJob& job, std::string_view value) {
   const std::size_t dash = value.find('-');
   FLURM_TRY(job.min_nodes, positive_count<std::uint32_t>(value.substr(0, dash)));
   FLURM_TRY(job.max_nodes, positive_count<std::uint32_t>(dash == value.npos ? value : value.substr(dash + 1)));
@@ -103,67 +111,129 @@ Result<void> set_nodes(JobDesc& job, std::string_view value) {
   return {};
 }
 
-Result<void> set_exclusive(JobDesc& job, std::string_view value) {
+Result<void> set_exclusive(PartialJob& job, std::string_view value) {
   static constexpr conf::Word kKinds[] = {{"user", 2}, {"mcs", 3}, {"topo", 4}};
   FLURM_TRY(const std::uint64_t kind, value.empty() ? Result<std::uint64_t>(0) : conf::parse_word(value, kKinds));
   job.shared = static_cast<std::uint16_t>(kind);
   return {};
 }
 
+template <auto field, auto value>
+Result<void> set_constant(PartialJob& job, std::string_view) {
+  job.*field = value;
+  return {};
+}
+
+template <std::uint64_t flag>
+Result<void> set_flag(PartialJob& job, std::string_view) {
+  job.bitflags |= flag;
+  return {};
+}
+
+Result<void> set_nice(PartialJob& job, std::string_view value) {
+  constexpr std::int32_t kDefault = 100, kMost = kNiceOffset - 3;
+  const auto nice = value.empty() ? kDefault : as_number<std::int32_t>(value);
+  if (!nice || *nice > kMost || *nice < -kMost) return fail(Errc::einval, "expected a number from -{0} to {0}", kMost);
+  job.nice = kNiceOffset + static_cast<std::uint32_t>(*nice);
+  return {};
+}
+
+/// "now", or such as "now+90" and "now+2hours". Errors: not_supported for the other forms, which depend on the client's
+/// time zone.
+template <auto field>
+Result<void> set_moment(PartialJob& job, std::string_view value) {
+  if (value != "now" && !value.starts_with("now+")) return fail(Errc::not_supported);
+  value = value == "now" ? "0" : value.substr(value.find('+') + 1);
+  const auto count = take_number<std::uint32_t>(value);
+  if (value.ends_with('s')) value.remove_suffix(1);
+  for (const auto& [unit, seconds] : {std::pair<std::string_view, std::int64_t>{"", 1},
+                                      {"second", 1},
+                                      {"minute", 60},
+                                      {"hour", 3600},
+                                      {"day", 24 * 3600},
+                                      {"week", 7 * 24 * 3600}}) {
+    if (!count || !same_word(value, unit)) continue;
+    job.*field = job.now + (*count * seconds);
+    return {};
+  }
+  return fail(Errc::not_supported);
+}
+
 struct SbatchOption {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order of the table
   std::string_view name;
   char letter = 0;
-  Result<void> (*set)(JobDesc&, std::string_view) = nullptr;  // null: it makes no difference
+  Result<void> (*set)(PartialJob&, std::string_view) = nullptr;  // null: it makes no difference
   bool needs_value = true;
 };
 
 constexpr SbatchOption kSbatchOptions[] = {
     {"account", 'A', set_text<&JobDesc::account>},
     {"array", 'a', set_text<&JobDesc::array_inx>},
+    {"begin", 'b', set_moment<&JobDesc::begin_time>},
     {"comment", 0, set_text<&JobDesc::comment>},
     {"constraint", 'C', set_text<&JobDesc::features>},
+    {"contiguous", 0, set_constant<&JobDesc::contiguous, 1>, false},
+    {"cores-per-socket", 0, set_count<&JobDesc::cores_per_socket>},
     {"cpus-per-gpu", 0, set_gpus<&JobDesc::cpus_per_tres>},
     {"cpus-per-task", 'c', set_count<&JobDesc::cpus_per_task, model::job_bit::cpus_set>},
+    {"deadline", 0, set_moment<&JobDesc::deadline>},
+    {"dependency", 'd', set_text<&JobDesc::dependency>},
     {"exclude", 'x', set_text<&JobDesc::exc_nodes>},
     {"exclusive", 0, set_exclusive, false},
+    {"extra", 0, set_text<&JobDesc::extra>},
     {"gpus", 'G', set_gpus<&JobDesc::tres_per_job>},
     {"gpus-per-node", 0, set_gpus<&JobDesc::tres_per_node>},
+    {"gpus-per-socket", 0, set_gpus<&JobDesc::tres_per_socket>},
     {"gpus-per-task", 0, set_gpus<&JobDesc::tres_per_task>},
     {"gres", 0, set_gres},
+    {"hold", 'H', set_constant<&JobDesc::priority, 0>, false},
     {"job-name", 'J', set_text<&JobDesc::name>},
     {"licenses", 'L', set_text<&JobDesc::licenses>},
+    {"mail-user", 0, set_text<&JobDesc::mail_user>},
+    {"mcs-label", 0, set_text<&JobDesc::mcs_label>},
     {"mem", 0, set_memory<0>},
     {"mem-per-cpu", 0, set_memory<model::kMemoryPerCpu>},
     {"mem-per-gpu", 0, set_memory_per_gpu},
+    {"mincpus", 0, set_count<&JobDesc::pn_min_cpus>},
+    {"nice", 0, set_nice, false},
+    {"no-requeue", 0, set_constant<&JobDesc::requeue, 0>, false},
     {"nodelist", 'w', set_text<&JobDesc::req_nodes>},
     {"nodes", 'N', set_nodes},
     {"ntasks", 'n', set_count<&JobDesc::num_tasks, model::job_bit::ntasks_set>},
+    {"ntasks-per-core", 0, set_count<&JobDesc::ntasks_per_core>},
+    {"ntasks-per-gpu", 0, set_count<&JobDesc::ntasks_per_tres>},
     {"ntasks-per-node", 0, set_count<&JobDesc::ntasks_per_node>},
+    {"ntasks-per-socket", 0, set_count<&JobDesc::ntasks_per_socket>},
+    {"output", 'o', set_text<&JobDesc::std_out>},
+    {"overcommit", 'O', set_constant<&JobDesc::overcommit, 1>, false},
+    {"oversubscribe", 's', set_constant<&JobDesc::shared, job_shared::ok>, false},
     {"partition", 'p', set_text<&JobDesc::partition>},
     {"prefer", 0, set_text<&JobDesc::prefer>},
     {"qos", 'q', set_text<&JobDesc::qos>},
+    {"reboot", 0, set_constant<&JobDesc::reboot, 1>, false},
+    {"requeue", 0, set_constant<&JobDesc::requeue, 1>, false},
     {"reservation", 0, set_text<&JobDesc::reservation>},
+    {"sockets-per-node", 0, set_count<&JobDesc::sockets_per_node>},
+    {"threads-per-core", 0, set_count<&JobDesc::threads_per_core>},
     {"time", 't', set_minutes<&JobDesc::time_limit>},
     {"time-min", 0, set_minutes<&JobDesc::time_min>},
     {"tmp", 0, set_tmp_disk},
+    {"use-min-nodes", 0, set_flag<model::job_bit::use_min_nodes>, false},
     {"wckey", 0, set_text<&JobDesc::wckey>},
     {"chdir", 'D'},
     {"error", 'e'},
     {"export"},
     {"input", 'i'},
     {"mail-type"},
-    {"mail-user"},
     {"open-mode"},
-    {"output", 'o'},
     {"signal"},
     {"wrap"},
-    {"no-requeue", 0, nullptr, false},
     {"parsable", 0, nullptr, false},
-    {"requeue", 0, nullptr, false},
 };
 
 /// "--name=value", "--name value", "-nvalue" or "-n value".
-Result<void> read_sbatch_words(const std::vector<std::string>& words, SbatchOptions& out) {
+Result<void> read_sbatch_words(const std::vector<std::string>& words, PartialJob& job,
+                               std::vector<std::string>& ignored) {
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string_view word = words[i];
     if (word == ":" || word == "hetjob") return fail(Errc::einval, "heterogeneous jobs are not supported here");
@@ -179,40 +249,64 @@ Result<void> read_sbatch_words(const std::vector<std::string>& words, SbatchOpti
       if (!has_next) return fail(Errc::einval, "{} needs a value", name);
       value = words[++i];
     }
-    if (!is_known && std::ranges::count(out.ignored, name) == 0) out.ignored.emplace_back(name);
-    if (const auto set = is_known && option->set ? option->set(out.job, value) : Result<void>(); !set)
+    const Result<void> set = !is_known     ? fail(Errc::not_supported)
+                             : option->set ? option->set(job, value)
+                                           : Result<void>();
+    if (!set && set.error().code != Errc::not_supported)
       return fail(Errc::einval, "{} {}: {}", name, value, set.error().text);
+    if (!set && std::ranges::count(ignored, name) == 0) ignored.emplace_back(name);
   }
   return {};
 }
 
-/// What sbatch derives before it sends a request.
-void derive_cpu_counts(JobDesc& job) {
+/// What sbatch derives before it sends a request. Source: slurm 26.05 src/sbatch/opt.c, src/common/slurm_opt.c.
+void derive_counts(JobDesc& job) {
+  if (job.min_nodes == kNoVal32 && job.req_nodes)
+    if (const auto named = HostSet::parse(*job.req_nodes); named && !named->empty())
+      job.min_nodes = static_cast<std::uint32_t>(named->names().size());
+  const bool has_fixed_nodes =
+      job.min_nodes != kNoVal32 && (job.max_nodes == kNoVal32 || job.max_nodes == job.min_nodes);
+  if (has_fixed_nodes && job.num_tasks == kNoVal32 && job.ntasks_per_node == kNoVal16)
+    for (const std::uint16_t factor : {job.sockets_per_node, job.cores_per_socket, job.threads_per_core}) {
+      if (factor == kNoVal16) continue;
+      job.num_tasks = model::count32(job.num_tasks == kNoVal32 ? job.min_nodes : job.num_tasks, factor);
+      job.bitflags |= model::job_bit::ntasks_set;
+    }
   const std::uint64_t per_task = job.cpus_per_task == kNoVal16 ? 1 : job.cpus_per_task;
   const std::uint64_t per_node = job.ntasks_per_node == kNoVal16 ? 1 : job.ntasks_per_node;
   const std::uint64_t nodes = job.min_nodes == kNoVal32 ? 1 : job.min_nodes;
   const std::uint64_t tasks = job.num_tasks == kNoVal32 ? nodes * per_node : job.num_tasks;
+  if (job.max_nodes != kNoVal32) job.max_nodes = std::min(job.max_nodes, job.num_tasks);
   if (tasks < nodes) job.min_nodes = job.max_nodes = job.num_tasks;
-  job.min_cpus = static_cast<std::uint32_t>(std::min<std::uint64_t>(tasks * per_task, kNoVal32 - 1));
-  if (job.cpus_per_task != kNoVal16) job.pn_min_cpus = job.cpus_per_task;
+  const std::uint64_t cpus = job.overcommit == 1 ? std::min(nodes, tasks) : tasks * per_task;
+  job.min_cpus = static_cast<std::uint32_t>(std::min<std::uint64_t>(cpus, kNoVal32 - 1));
+  if (job.cpus_per_task != kNoVal16 && (job.pn_min_cpus == kNoVal16 || job.pn_min_cpus < job.cpus_per_task))
+    job.pn_min_cpus = job.cpus_per_task;
 }
 
 }  // namespace
 
-Result<SbatchOptions> parse_sbatch_options(std::string_view text) {
+Result<SbatchOptions> parse_sbatch_options(std::string_view text, TimeS now) {
   constexpr std::size_t kBytesMax = 16 << 10;
   constexpr std::string_view kPrefix = "#SBATCH";
   if (text.size() > kBytesMax) return fail(Errc::einval, "the options are longer than {} bytes", kBytesMax);
   SbatchOptions out;
+  PartialJob job;
+  job.now = now;
+  std::string script = "#!/bin/sh\n";
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     for (const std::string_view other : {"#PBS", "#BSUB"})
       if (line.starts_with(other) && std::ranges::count(out.ignored, other) == 0) out.ignored.emplace_back(other);
+    if (line.starts_with(kPrefix) || line.starts_with("#FLURM")) script.append(line) += '\n';
     FLURM_TRY(const auto words, conf::directive_words(line.substr(line.starts_with(kPrefix) ? kPrefix.size() : 0)));
-    FLURM_TRY_VOID(read_sbatch_words(words, out));
+    FLURM_TRY_VOID(read_sbatch_words(words, job, out.ignored));
   }
-  derive_cpu_counts(out.job);
+  if (job.gres) add_gres(job.tres_per_node, "gres:", *job.gres);
+  job.script = std::move(script);
+  derive_counts(job);
+  out.job = static_cast<const JobDesc&>(job);
   return out;
 }
 

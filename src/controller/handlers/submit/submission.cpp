@@ -19,28 +19,6 @@
 namespace flurm::ctld {
 namespace {
 
-/// The refusals that Slurm explains to the user besides the code; the texts of the others are for our log.
-bool explained(const Error& error) {
-  switch (error.code) {
-    case Errc::invalid_partition_name:
-    case Errc::requested_node_config_unavailable:
-    case Errc::fed_no_valid_clusters:
-    case Errc::pathname_too_long:
-      return !error.text.empty();
-    case Errc::access_denied:
-      return error.text == kOnlyAdminsReboot;
-    case Errc::submissions_disabled:
-    case Errc::accounting_policy:
-    case Errc::burst_buffer_permission:
-    case Errc::invalid_burst_buffer_request:
-    case Errc::eagain:
-    case Errc::einval:
-      return true;
-    default:
-      return false;
-  }
-}
-
 /// Whom the job is for: unset ids are the sender's own, and only SlurmUser and root may name others. The group matters
 /// as much as the user, for the job's processes get it. Since 23.02 clients leave both to the credential unless they
 /// were given --uid or --gid. Source: slurm 22.05, 24.11 src/slurmctld/proc_req.c _valid_id().
@@ -111,8 +89,9 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     co_return Checked{fail(known.error()), {}};
   std::string words;
   const std::uint32_t priority = desc.priority;
+  const bool is_trial = from.is_trial || kind == Submission::will_run;
   if (!c.config->job_submit_plugins.empty()) {
-    auto said = co_await consult_site(c, from.uid, owner, desc, nullptr, het_offset, kind == Submission::will_run);
+    auto said = co_await consult_site(c, from.uid, owner, desc, nullptr, het_offset, is_trial);
     if (!said) co_return Checked{fail(Error{said.error().code, ""}), said.error().text};
     words = std::move(*said);
   }
@@ -129,7 +108,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     if (!warning) checked = fail(warning.error());
     if (warning && !warning->empty()) words += (words.empty() ? "" : "\n") + *warning;
   }
-  if (checked && *buffer && kind != Submission::will_run) {
+  if (checked && *buffer && !is_trial) {
     checked->buffer = std::move(*buffer);
     auto processing = process_buffer(c, *checked);
     if (const Result<void> taken = co_await processing; !taken) checked = fail(taken.error());
@@ -166,11 +145,32 @@ io::Task<> let_others_in(Controller& c) {
   co_await pause;
 }
 
+bool is_explained(const Error& error) {
+  switch (error.code) {
+    case Errc::invalid_partition_name:
+    case Errc::requested_node_config_unavailable:
+    case Errc::fed_no_valid_clusters:
+    case Errc::pathname_too_long:
+      return !error.text.empty();
+    case Errc::access_denied:
+      return error.text == kOnlyAdminsReboot;
+    case Errc::submissions_disabled:
+    case Errc::accounting_policy:
+    case Errc::burst_buffer_permission:
+    case Errc::invalid_burst_buffer_request:
+    case Errc::eagain:
+    case Errc::einval:
+      return true;
+    default:
+      return false;
+  }
+}
+
 /// From 23.11 on Slurm's server leaves room for words in every refusal.
 Answer refusal(const Call& call, const Error& error, std::string words) {
   log(Level::info, "job.refused",
       {{"uid", call.uid}, {"peer", call.peer}, {"error", errc_name(error.code)}, {"text", words + error.text}});
-  if (explained(error)) words += (words.empty() ? "" : "\n") + error.text;
+  if (is_explained(error)) words += (words.empty() ? "" : "\n") + error.text;
   if (call.version >= wire::v23_11 || !words.empty())
     return answer(call, wire::MsgType::RESPONSE_SLURM_RC_MSG,
                   wire::ReturnCode2{static_cast<std::uint32_t>(public_code(error.code)), words});

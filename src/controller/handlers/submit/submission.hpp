@@ -17,6 +17,7 @@ struct Sender {
   std::uint32_t uid = 0, gid = 0;
   std::string peer;           ///< empty for the copy of a federated job, whose origin has named the host
   std::uint16_t version = 0;  ///< of the client's protocol
+  bool is_trial = false;      ///< the job is not going to be submitted, so its checks must have no effects
 };
 
 /// A request that may be proposed; `words`: what the site's plugins say of it to the user, whether it is taken or not.
@@ -33,6 +34,9 @@ Result<model::Job> trial_job(const state::ClusterState& state, const state::Subm
 
 /// In a federation, lets the job run on other clusters.
 void offer_to_siblings(const Controller& c, state::SubmitJob& command, const wire::JobDesc& desc);
+
+/// The refusals that Slurm explains to the user besides the code; the texts of the others are for our log.
+bool is_explained(const Error& error);
 
 /// The answer to a submission that is refused, in the words that Slurm has for it, if any, after those of the site.
 Answer refusal(const Call& call, const Error& error, std::string words = {});

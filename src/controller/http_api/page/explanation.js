@@ -17,7 +17,7 @@ function priorities(own, obstacles) {
 }
 
 const remedies = (title, changes) => changes?.length > 0 &&
-  section(title, changes.map(each => el('div', {class: 'offers'}, el('b', {}, each.text), each.command ? command(each.command) : note('Submit the job again.'))));
+  section(title, changes.map(each => el('div', {class: 'offers'}, el('b', {}, each.text, each.note && ` (${each.note})`), each.command ? command(each.command) : note('Submit the job again.'))));
 
 export const requested = ({options, submit_line, command: program, work_dir, stdout, stderr}) => section('Request',
   Object.entries({Options: options, 'Submitted as': submit_line, Command: program, Directory: work_dir, Output: stdout, Errors: stderr})
@@ -28,7 +28,7 @@ const FAULTS = ['error', 'oom', 'timeout', 'stall', 'launch', 'node', 'idle_gpus
 
 // `heading` and `name` are those of the first column.
 export const attemptTable = (attempts, heading, name) => table([heading, 'Started', 'Duration', 'Nodes', 'Outcome'], attempts.map(each => [
-  name(each), moment(each.start_time), span(each.end_time - each.start_time), each.nodes,
+  name(each), moment(each.start_time), span(each.run_seconds), each.nodes,
   el('span', {class: FAULTS.includes(each.outcome) ? 'bad' : null}, each.text)]));
 
 export const explained = ({job, summary, failure, cause, obstacles, changes, eligible, start, priority, used, advice, federation, attempts, retry,

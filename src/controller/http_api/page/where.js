@@ -6,7 +6,7 @@ import {command, count, el, fill, memory, note, section, span, table} from './do
 function optionsOf(text) {
   if (!text.trimStart().startsWith('#')) return text.trim().replace(/^sbatch\b/, '').replaceAll('\\\n', ' ').trim();
   const lines = text.split('\n'), end = lines.findIndex(line => /^\s*[^#\s]/.test(line));
-  return lines.slice(0, end < 0 ? lines.length : end).filter(line => /^#(SBATCH|PBS|BSUB)/.test(line)).join('\n') || '#SBATCH';
+  return lines.slice(0, end < 0 ? lines.length : end).filter(line => /^#(SBATCH|FLURM|PBS|BSUB)/.test(line)).join('\n') || '#SBATCH';
 }
 
 const gpuName = type => type ? `${type} GPUs` : 'GPUs';
@@ -17,7 +17,7 @@ const freeTable = partitions => section('Free now', table(['Partition', 'Idle no
     max_time_minutes ? span(60 * max_time_minutes) : 'none'])));
 
 const offerList = partitions => section('The largest jobs that would start now', partitions.map(({name, offers}) =>
-  el('div', {class: 'offers'}, el('b', {}, name), el('div', {}, offers.map(offer => offer.count ? command(offer.command)
+  el('div', {class: 'offers'}, el('b', {}, name), el('div', {}, offers.map(offer => offer.count ? [command(offer.command), offer.note && note(`It ${offer.note}.`)]
     : note(`None${offer.resource === 'gpus' ? ` with ${gpuName(offer.gpu_type)}` : ''}: ${offer.reason}`))))));
 
 const startList = partitions => section('Start of this job', partitions.map(({name, request: {text, start}}) =>

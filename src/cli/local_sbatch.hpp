@@ -1,0 +1,32 @@
+// cli/local_sbatch.hpp — what only this host's sbatch knows about a request: its release, the options in its
+// environment, and its own checks.
+#pragma once
+#include <string>
+#include <vector>
+
+namespace flurm::cli {
+
+class LocalSbatch {
+ public:
+  /// `local_dir` is that of a local cluster, or empty.
+  explicit LocalSbatch(const std::string& local_dir);
+
+  /// Such as "24.11"; empty if there is no sbatch.
+  std::string release() const;
+  /// At most one of them is set.
+  struct Errors {
+    std::string own{};         ///< sbatch has rejected the arguments before it asked the controller
+    std::string controller{};  ///< also for a job that only has to wait, such as for a limit
+  };
+  /// Runs `sbatch --test-only`, which submits nothing.
+  Errors test(const std::vector<std::string>& arguments, bool has_script) const;
+
+ private:
+  std::string program_;
+  std::vector<std::string> environment_;
+};
+
+/// The options that SBATCH_* variables stand for, as far as they decide a job's start.
+std::vector<std::string> sbatch_options_of_environment();
+
+}  // namespace flurm::cli
