@@ -11,7 +11,7 @@ groups:
           summary: "No FLURM leader elected"
 
       - alert: FlurmNodeDown
-        expr: flurm_nodes_down > 0
+        expr: max by (job) (flurm_nodes_down) > 0
         for: 5m
         labels:
           severity: warning
@@ -42,6 +42,22 @@ groups:
         annotations:
           summary: "{{ $value }} FLURM nodes are drained: see sinfo -R and flurm report nodes"
 
+      - alert: FlurmNodeQuarantined
+        expr: max(flurm_nodes_quarantined) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} FLURM nodes are in quarantine: see flurm report nodes"
+
+      - alert: FlurmNodeSuspect
+        expr: max(flurm_nodes_suspect) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} FLURM nodes fail jobs or checks, and are not in quarantine: see flurm report nodes"
+
       - alert: FlurmGpusIdleInJobs
         expr: sum(max by (partition) (flurm_partition_idle_allocated_gpus)) > 0.25 * max(flurm_gpus{state="allocated"})
         for: 1h
@@ -51,7 +67,7 @@ groups:
           summary: "{{ $value }} allocated GPUs are idle"
 
       - alert: FlurmJobBacklog
-        expr: flurm_jobs_pending > 10000
+        expr: max by (job) (flurm_jobs_pending) > 10000
         for: 15m
         labels:
           severity: warning
@@ -129,6 +145,15 @@ groups:
           severity: warning
         annotations:
           summary: "Job completion records were rejected or dropped: see the jobcomp events in the leader's log"
+
+      # Before the first backup, the time counts from the start of the controller that has run longest.
+      - alert: FlurmBackupOld
+        expr: time() - (max(flurm_last_backup_time_seconds > 0) or min(flurm_controller_start_time_seconds)) > 2 * 86400
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "No backup of the state was written for {{ $value | humanizeDuration }}: see flurm-backup.timer"
 
       - alert: FlurmDraining
         expr: max(flurm_draining) > 0

@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 import urllib.parse
 from unittest import mock
@@ -29,6 +30,10 @@ TROUBLES = {
     "FlurmNodesDrained": {'flurm_nodes_in_state{state="drained"}': ("1+0", "1+0"),
                           'flurm_nodes_in_state{state="draining"}': ("0+0", "1+0"),
                           "flurm_nodes_total": ("10+0", "10+0")},
+    "FlurmNodeQuarantined": {"flurm_nodes_quarantined": ("0+0", "1+0")},
+    "FlurmNodeSuspect": {"flurm_nodes_suspect": ("0+0", "1+0")},
+    "FlurmBackupOld": {"flurm_last_backup_time_seconds": ("60+0", "0+0"),
+                       "flurm_controller_start_time_seconds": ("-200000+0", "-200000+0")},
     "FlurmGpusIdleInJobs": {'flurm_partition_idle_allocated_gpus{partition="a"}': ("2+0", "3+0"),
                             'flurm_gpus{state="allocated"}': ("8+0", "8+0")},
     "FlurmJobBacklog": {"flurm_jobs_pending": ("10000+0", "10001+0")},
@@ -49,6 +54,14 @@ TROUBLES = {
     "FlurmDraining": {"flurm_draining": ("0+0", "1+0")}, }
 
 
+def scraped(alert, name):
+    """All controllers report the cluster's metrics, and one problem of the cluster must still give one alert."""
+    if alert in ("FlurmUnreachable", "FlurmControllerDown", "FlurmDiskFilling"):
+        return [name]
+    metric, _, labels = name.rstrip("}").partition("{")
+    return [f'{metric}{{job="flurm",instance="ctl{number}",{labels}}}' for number in (1, 2, 3)]
+
+
 class Shipped(unittest.TestCase):
     def test_what_is_promised(self):
         self.assertEqual(DASHBOARD["title"], "FLURM Cluster")
@@ -64,8 +77,9 @@ class Shipped(unittest.TestCase):
         rules = os.path.join(ROOT, SHIPPED, "alerts.yml")
         tests = [{
             "interval":
-            "1m", "input_series": [{"series": name, "values": values[fires] + "x70"}
-                                   for name, values in series.items()], "promql_expr_test": [{
+            "1m", "input_series": [{"series": each, "values": values[fires] + "x70"}
+                                   for name, values in series.items()
+                                   for each in scraped(alert, name)], "promql_expr_test": [{
                                        "expr":
                                        f'count(ALERTS{{alertname="{alert}",alertstate="firing"}})', "eval_time":
                                        "70m", "exp_samples": [{"labels": "{}", "value": 1}] * fires}]}
@@ -136,6 +150,25 @@ class Running(unittest.TestCase):
         wait_for(lambda: "no leader is elected" in c.tool("health").stdout, 30, "the reason")
         self.assertEqual(c.ask("/health", controller=3, port=self.port, status=503)["status"], "unhealthy")
 
+    def test_runs_that_are_requeued_and_backups_count(self):
+        c = self.c
+        c.submit(script='#FLURM --retry=1 --stall-timeout=0:02\n[ -n "$SLURM_RESTART_COUNT" ] || sleep 600')
+        self.expect({'job_runs_ended_total{outcome="stall"}': 1, 'job_runs_ended_total{outcome="success"}': 1,
+                     "job_retries_total": 1, "jobs_stalled": 0, "last_backup_time_seconds": 0})
+        c.wait_state(c.submit("-wn2", "--requeue", "--wrap", "sleep 600"), "RUNNING")
+        c.run("scontrol", "update", "node=n2", "state=down", "reason=fan")
+        self.expect({'job_runs_ended_total{outcome="node"}': 1, 'jobs_ended_total{state="node_fail"}': 0})
+
+        c.flurm_refused("backup", "create", "missing/backup")
+        self.assertEqual(c.metrics()["flurm_last_backup_time_seconds"], 0)
+        before = int(time.time())
+        c.flurm("backup", "create", "backup")
+        written = wait_for(lambda: c.metrics()["flurm_last_backup_time_seconds"], 30, "the time of the backup")
+        self.assertTrue(before <= written <= time.time())
+        c.down()
+        c.up()
+        self.expect({"last_backup_time_seconds": written, "job_retries_total": 1})
+
     def start_prometheus(self):
         """With the shipped files; only addresses and times are others. Returns what asks it."""
         c, port = self.c, free_port()
@@ -172,6 +205,7 @@ class Running(unittest.TestCase):
         c.submit("-H")
         c.run("scontrol", "update", "node=n2", "state=down", "reason=fan")
         self.comes_to(firing, {"FlurmNodeDown", "FlurmJobBacklog"})
+        self.assertEqual(len(query('ALERTS{alertname="FlurmNodeDown",job="flurm"}')), 1)
         kill(c.pid("ctl1"))
         kill(c.pid("ctl2"))
         self.comes_to(firing, watched)
