@@ -2,6 +2,7 @@
 
 import json
 import os
+import urllib.request
 from pathlib import Path
 
 from harness.cluster import Cluster, kill, wait_for
@@ -31,6 +32,13 @@ def events(c, node):
 
 def report(c, *words, **options):
     return json.loads(c.run(c.bin + "/flurm", "report", *words, "--json", **options))
+
+
+def metrics(c):
+    """The lines of a site's /metrics, without the prefix of the names."""
+    without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with without_proxy.open(f"http://127.0.0.1:{c.http_port}/metrics") as page:
+        return {line.removeprefix("flurm_") for line in page.read().decode().splitlines()}
 
 
 def local_cluster(flurm_extra, **options):

@@ -117,6 +117,24 @@ class Remedies(unittest.TestCase):
 
 
 class OtherSites(unittest.TestCase):
+    def test_the_advice_on_time_covers_all_attempts(self):
+        with Configured(release=RELEASE) as c:
+            job = c.submit("-t30", script='#FLURM --retry=1\n[ -n "$SLURM_RESTART_COUNT" ] || { sleep 49; exit 1; }')
+            c.wait_state(job, "COMPLETED", seconds=120)
+            self.assertRegex(explained(c, job)["advice"][0], "^--time=3:")  # the last run alone would give 2
+
+    def test_a_node_that_is_out_of_service(self):
+        with Configured("SlurmdTimeout=5", nodes=2, release=RELEASE) as c:
+            c.run("scontrol", "update", "node=n1", "state=drain", "reason=fan")
+            c.kill("n2")
+            wait_for(lambda: c.node("n2")["State"].startswith("DOWN"), 90, "the node's timeout")
+            self.assertRegex(text(c, "--node=n1"), r"Health\n  The node is drained. Reason, since .*: fan.\n")
+            self.assertRegex(text(c, "--node=n2"),
+                             r"\n  The node is down and not responding. Reason, .*: Not responding.\n")
+            self.assertEqual(explained(c, "--node=n2")["health"]["status"], "down")
+            self.assertEqual(["present reason" in c.run("flurm", "audit", "--node", node) for node in ("n1", "n2")],
+                             [False, True])
+
     def test_a_request_above_a_limit_never_starts(self):
         with WithAccounting("AccountingStorageEnforce=associations,limits", cpus=8, release=RELEASE) as c:
             c.run("sacctmgr", "-i", "add", "account", "lab", "GrpTRES=cpu=6")

@@ -96,8 +96,10 @@ class Where(unittest.TestCase):
                                ("-n1 : -n2", "heterogeneous"), ("--mem=1 --mem-per-cpu=1", "mutually exclusive"),
                                ("-J" + "x" * 17000, "longer than")):
             self.assertIn(error, self.c.tool("where", *options.split()).stderr)
-        for options, answer in (("-a5-1", "rejected"), ("-N5", "never")):
-            self.assertRegex(self.partitions(options)["debug"]["request"]["text"], "^" + answer)
+        for options, answer in (("-a5-1", "rejected"), ("-pshort -t60", "never")):
+            self.assertRegex(self.partitions(options)["short"]["request"]["text"], "^" + answer)
+        is_accepted = self.c.try_run("sbatch", "-N5", *SLEEP).returncode == 0  # that depends on the release
+        self.assertRegex(self.partitions("-N5")["debug"]["request"]["text"], "^never" if is_accepted else "^rejected")
 
     def test_drained_and_reserved_nodes_are_not_free(self):
         c = self.c
@@ -121,6 +123,48 @@ class Where(unittest.TestCase):
         self.assertEqual((list(self.partitions(user="daemon")), list(self.partitions(user="bin"))),
                          (["debug", "short"], ["debug", "short", "staff"]))
         self.assertNotIn("offers", self.c.ask("/api/where")["partitions"][0])
+
+
+@ours_only
+class Submission(unittest.TestCase):
+    """`where` runs the checks of a submission, and has none of its effects."""
+
+    @staticmethod
+    def starts(c, options, **parameters):
+        answer = c.ask("/api/where?" + urllib.parse.urlencode({"options": options, **parameters}), c.token())
+        return [each["request"]["text"] for each in answer["partitions"]]
+
+    def test_the_release_of_sbatch(self):
+        with Observed(2) as c:
+            options = "-wn1,n2 -N1"
+            self.assertRegex(self.starts(c, options)[0],
+                             "^rejected: .*, if sbatch is of Slurm 22.05; that of .* accepts it")
+            self.assertEqual([self.starts(c, options, release=each)[0][:8] for each in ("22.05", "24.11")],
+                             ["rejected", "now"])
+            c.ask("/api/where?release=1", c.token(), status=400)
+            c.submit("-H")
+            self.assertEqual(self.starts(c, options) == ["now"],
+                             c.try_run("sbatch", *options.split(), *SLEEP).returncode == 0)
+
+    def test_what_only_the_whole_request_or_the_state_rejects(self):
+        with Observed(1, "MaxJobCount=2\nEnforcePartLimits=ALL\nPartitionName=short Nodes=n1 MaxTime=30\n") as c:
+            self.assertEqual(self.starts(c, "-t60")[0], "now")
+            for options in ("-t60 -pdebug,short", "-a1-3", "#FLURM --retry=many"):
+                self.assertEqual({text[:8] for text in self.starts(c, options)}, {"rejected"}, options)
+            self.assertRegex(c.tool("where", "-n1", env={"SBATCH_TIMELIMIT": "60"}).stdout, r"short +rejected")
+
+    def test_the_sites_plugins(self):
+        c = Observed(1, "JobSubmitPlugins=lua,throttle\nSchedulerParameters=jobs_per_user_per_hour=1\n")
+        os.makedirs(c.dir + "/etc")
+        pathlib.Path(c.dir, "etc/job_submit.lua").write_text(
+            "function slurm_job_submit(job)\n"
+            "  return (job.min_cpus > 3 or job.time_limit > 100) and slurm.ERROR or slurm.SUCCESS\n"
+            "end\nfunction slurm_job_modify() return slurm.SUCCESS end\n")
+        with c:
+            (offer,) = c.page("where")["partitions"][0]["offers"]
+            self.assertEqual((offer["count"], offer.get("time_limit_minutes")), (3, 100))
+            c.wait_state(c.submit(*shlex.split(offer["command"])[1:], *SLEEP), "RUNNING")
+            self.assertIn("jobs per hour", self.starts(c, "-t1")[0])
 
 
 @ours_only

@@ -3,7 +3,7 @@
 import pathlib
 import unittest
 
-from harness.attempts import events, explained, health, kill_leader, local_cluster, report
+from harness.attempts import events, explained, health, kill_leader, local_cluster, metrics, report
 from harness.cluster import wait_for
 from harness.configured import Configured
 from harness.slurm_site import main
@@ -50,8 +50,14 @@ class Acting(unittest.TestCase):
         c = self.c
         for user in USERS:
             self.assertEqual(c.node("n1")["State"], "IDLE")
-            run_jobs(c, 5, user=user)
+            first = run_jobs(c, 5, user=user)[0]["JobId"]
         wait_for(lambda: "DRAIN" in c.node("n1")["State"], 30, "the quarantine")
+        told = explained(c, first, user=USERS[-1])
+        for text in (told["failure"]["text"], told["attempts"][0]["text"]):
+            self.assertRegex(text, "ode 1.* Node n1 was quarantined at .*, and may be the cause.$")
+        self.assertRegex(c.run("flurm", "audit", "--node=n1"),
+                         r'^\d+ .* node.quarantine  via policy\n +node n1\n.*DRAIN"\n'
+                         r' +reason: "" -> "Quarantined: 12 .*\n$')
         self.assertIn("Quarantined: 12 runs of 3 users failed and 0 succeeded", c.run("sinfo", "-Rho%E"))
         c.wait_log("slurmctld", "node.health node=n1 change=quarantine")
         self.assertEqual({each["node"]: each["status"] for each in report(c, "nodes")["nodes"]}, {"n1": "quarantined"})
@@ -62,6 +68,9 @@ class Acting(unittest.TestCase):
             wait_for(lambda: events(c, "n2") == ["suspect"], 30, "the report")
             self.assertIn("the maximum of 1 in quarantine is reached", health(c, "n2")["events"][0]["text"])
             self.assertEqual(c.node("n2")["State"], "IDLE")
+            self.assertLessEqual({"nodes_quarantined 1", "nodes_suspect 1",
+                                  'node_health_events_total{event="quarantine"} 1',
+                                  'node_health_events_total{event="suspect"} 1'}, metrics(c))
         c.run("scontrol", "update", "node=n1", "state=resume")
         wait_for(lambda: "DRAIN" in c.node("n2")["State"], 30, "the next quarantine")
         self.assertEqual((health(c, "n1")["status"], events(c, "n1")), ("ok", ["quarantine", "resume"]))

@@ -1,10 +1,11 @@
 """NodeCheck: the site's program runs on whole idle nodes."""
 
+import json
 import os
 import pathlib
 import unittest
 
-from harness.attempts import events, health, kill_leader, local_cluster, report
+from harness.attempts import events, health, kill_leader, local_cluster, metrics, report
 from harness.cluster import wait_for
 from harness.configured import Configured, WithAccounting
 from harness.slurm_site import main
@@ -49,6 +50,8 @@ class Checks(unittest.TestCase):
             wait_for(lambda: sorted(each["status"] for each in report(c, "nodes")["nodes"]) == statuses, 30, "verdicts")
             self.assertRegex(c.run("sinfo", "-Rho%E"), r"^Quarantined: check job \d+ exited with code 1\n$")
             self.assertEqual(pathlib.Path(c.dir, "checks/node-check.n2.out").read_text(), "verdict\n")
+            self.assertLessEqual({"nodes_check_failed 3", 'node_health_events_total{event="check_failed"} 3',
+                                  'job_runs_ended_total{outcome="error"} 0'}, metrics(c))
 
     def test_mode_report_drains_nothing(self):
         with site("period=0:04 time=0:01", files=["broken.n1"]) as c:
@@ -93,6 +96,8 @@ class Checks(unittest.TestCase):
             wait_events(c, "n1", "check_failed", "quarantine", "reboot", "check_passed", "resume")
             self.assertEqual([each.split(",")[1] for each in c.words("checks")], ["period", "quarantine"])
             self.assertEqual(c.run("sinfo", "-ho%T %E"), "idle none\n")
+            records = json.loads(c.run("flurm", "audit", "--node=n1", "--json"))["records"]
+            self.assertEqual([each["action"] for each in records], ["node.end_quarantine", "node.quarantine"])
 
     def test_a_check_outlives_the_leader(self):
         c = local_cluster('NodeCheck="mode=act program={work}/check"\n', nodes=1)
