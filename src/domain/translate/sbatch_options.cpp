@@ -278,7 +278,9 @@ void derive_counts(JobDesc& job) {
   const std::uint64_t tasks = job.num_tasks == kNoVal32 ? nodes * per_node : job.num_tasks;
   if (job.max_nodes != kNoVal32) job.max_nodes = std::min(job.max_nodes, job.num_tasks);
   if (tasks < nodes) job.min_nodes = job.max_nodes = job.num_tasks;
-  const std::uint64_t cpus = job.overcommit == 1 ? std::min(nodes, tasks) : tasks * per_task;
+  const bool counts_one_task =
+      job.num_tasks == kNoVal32 && job.min_nodes != kNoVal32 && !has_fixed_nodes;  // of a range
+  const std::uint64_t cpus = job.overcommit == 1 ? std::min(nodes, tasks) : (counts_one_task ? 1 : tasks) * per_task;
   job.min_cpus = static_cast<std::uint32_t>(std::min<std::uint64_t>(cpus, kNoVal32 - 1));
   if (job.cpus_per_task != kNoVal16 && (job.pn_min_cpus == kNoVal16 || job.pn_min_cpus < job.cpus_per_task))
     job.pn_min_cpus = job.cpus_per_task;

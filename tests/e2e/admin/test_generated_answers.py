@@ -123,7 +123,7 @@ class Where(unittest.TestCase):
         load = self.occupy(random.Random(0))
         for options in ("-wn1,n2 -N1", "-wn1,n2 -n1", "-G1 -N2", "-c2 -G1 --cpus-per-gpu=1", "--gpus-per-task=1",
                         "--gres=gpu:1 --gpus-per-node=1", "-n3 --ntasks-per-node=2",
-                        "--ntasks-per-gpu=1 --gpus-per-task=1"):
+                        "--ntasks-per-gpu=1 --gpus-per-task=1", "-N1-2 --ntasks-per-node=5 -c5", "-N2-3 -c2"):
             with self.subTest(options):
                 self.check_request(["-pdebug", *options.split()], load)
 
