@@ -139,7 +139,8 @@ std::string allocated_tres(const state::ClusterState& state, const model::Job& j
 std::string used_tres(const model::Node& node) {
   if (!node.cpus_used && !node.memory_used) return {};
   std::string out;
-  if (node.cpus_used) out += fmt::format("cpu={}", node.cpus_used);
+  // Jobs that share a CPU, or take turns on it, count it once.
+  if (node.cpus_used) out += fmt::format("cpu={}", std::min<std::uint32_t>(node.cpus_used, node.config.cpus));
   if (node.memory_used) out += (out.empty() ? "mem=" : ",mem=") + memory_text(node.memory_used);
   return out;
 }

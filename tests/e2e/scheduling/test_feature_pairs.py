@@ -207,6 +207,7 @@ class Gang(unittest.TestCase):
             low = c.running("--exclusive")["JobId"]
             high = c.submit("-phigh", script=c.gate("high"))
             c.wait_state(low, "SUSPENDED")
+            self.assertRegex(c.node("n1")["AllocTRES"], r"^cpu=4\b")
             step = c.spawn("srun", f"--jobid={low}", "true")
             c.wait_log("slurmctld", f"step.refused job_id={low}")
             self.assertIn("busy", c.refused("scontrol", "resume", low))
