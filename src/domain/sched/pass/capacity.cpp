@@ -59,7 +59,7 @@ Capacity::Capacity(const PassInput& in, Usage& usage, Placer& placer, const Bitm
       usage_(usage),
       placer_(placer),
       available_(available),
-      limit_fit_(in, accounting, usage),
+      limit_fit_(in, accounting, usage, placer),
       all_reservations_(with_replacements(in.view, in.inventory, in.now)) {
   placer_.watch(usage_);
   placer_.pack_shards(in.limits.policy.packs_shards);

@@ -111,6 +111,12 @@ const std::vector<Bitmap>& LimitFit::kinds_of(std::size_t partition) {
   return kinds;
 }
 
+const std::optional<Holding>& LimitFit::when_idle(const Shape& shape, const Bitmap& kind) {
+  const auto [at, is_new] = when_idle_.try_emplace({&shape, &kind});
+  if (is_new) at->second = placer_.place_when_idle(shape, shape.nodes & kind);
+  return at->second;
+}
+
 bool LimitFit::obey(const model::Job& job, const Shape& shape, const FitsOn& fits, Holding& holding) {
   if (is_within(job, shape, holding)) return true;
   const auto moves_to = [&](const Bitmap& nodes) {
@@ -131,7 +137,11 @@ bool LimitFit::obey(const model::Job& job, const Shape& shape, const FitsOn& fit
   }
   const std::vector<Bitmap>& kinds = kinds_of(shape.partition);
   return !kinds.empty() && accounting_.unplaced(job, shape.partition) == model::JobReason::none &&
-         std::ranges::any_of(kinds, moves_to);
+         std::ranges::any_of(kinds, [&](const Bitmap& kind) {
+           // `fits` may be a search for preemption, which costs far more than this test.
+           const std::optional<Holding>& sample = when_idle(shape, kind);
+           return sample && is_within(job, shape, *sample) && moves_to(kind);
+         });
 }
 
 }  // namespace flurm::sched

@@ -19,8 +19,8 @@ void prefer_nodes(const Shape& shape, const Bitmap& nodes, const FitsOn& fits, H
 class LimitFit {
  public:
   /// `usage` is what is in use in the pass. All arguments must outlive this object.
-  LimitFit(const PassInput& in, const AssocLimits& accounting, const Usage& usage)
-      : in_(in), accounting_(accounting), usage_(usage) {}
+  LimitFit(const PassInput& in, const AssocLimits& accounting, const Usage& usage, Placer& placer)
+      : in_(in), accounting_(accounting), usage_(usage), placer_(placer) {}
 
   bool is_within(const model::Job& job, const Shape& shape, const Holding& holding) const {
     return accounting_.after(job, shape.partition, holding) == model::JobReason::none;
@@ -38,11 +38,15 @@ class LimitFit {
   std::vector<NodeIndex> emptiest_first(const Shape& shape) const;
   /// The partition's nodes by their hardware, without the rarest kinds if there are many. It is empty for one kind.
   const std::vector<Bitmap>& kinds_of(std::size_t partition);
+  /// What the shape would be allocated on the nodes of this kind if they were idle.
+  const std::optional<Holding>& when_idle(const Shape& shape, const Bitmap& kind);
 
   const PassInput& in_;
   const AssocLimits& accounting_;
   const Usage& usage_;
+  Placer& placer_;
   std::map<std::size_t, std::vector<Bitmap>> kinds_;
+  std::map<std::pair<const Shape*, const Bitmap*>, std::optional<Holding>> when_idle_;
 };
 
 }  // namespace flurm::sched

@@ -15,12 +15,13 @@ std::optional<Preemption::Way> PreemptionSearch::find_on(const QueueEntry& entry
   if (failed_.contains(key)) return std::nullopt;
   auto way = preemption_->find(entry, job, capacity_.fit_test(entry, shape, access, nodes));
   if (!way) failed_.insert(key);
-  if (way) obey_limits(entry, access, nodes, *way);
+  if (const std::pair kind(key, in_.queued(entry).claim_kind); way && !beyond_limits_.contains(kind))
+    if (!obey_limits(entry, access, nodes, *way)) beyond_limits_.insert(kind);
   if (auto waiting = way ? wait_out_pause(entry, nodes, *way) : std::nullopt) return waiting;
   return way;
 }
 
-void PreemptionSearch::obey_limits(const QueueEntry& entry, const ReservationAccess& access, const Bitmap& nodes,
+bool PreemptionSearch::obey_limits(const QueueEntry& entry, const ReservationAccess& access, const Bitmap& nodes,
                                    Way& way) {
   const model::Job& job = in_.job_of(entry);
   const Shape& shape = shapes_.of(entry);
@@ -31,7 +32,9 @@ void PreemptionSearch::obey_limits(const QueueEntry& entry, const ReservationAcc
     if (last) trial = last->holding;
     return last.has_value();
   };
-  if (capacity_.limit_fit().obey(job, shape, fits_on, way.holding) && last) way = std::move(*last);
+  if (!capacity_.limit_fit().obey(job, shape, fits_on, way.holding)) return false;
+  if (last) way = std::move(*last);
+  return true;
 }
 
 /// The job keeps its place on the paused nodes, so that the next one preempts as it would without any pause.

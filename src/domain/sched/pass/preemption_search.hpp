@@ -35,8 +35,8 @@ class PreemptionSearch {
   using Key = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, std::int64_t>;
 
   std::optional<Way> find_on(const QueueEntry& entry, const Bitmap& nodes, std::int64_t planned_s);
-  /// Replaces a way that exceeds a limit of accounting by one on other nodes, if there is one.
-  void obey_limits(const QueueEntry& entry, const ReservationAccess& access, const Bitmap& nodes, Way& way);
+  /// Replaces a way that exceeds a limit of accounting by one on other nodes, or returns false.
+  bool obey_limits(const QueueEntry& entry, const ReservationAccess& access, const Bitmap& nodes, Way& way);
   /// Replaces `way` by one that ends no job, if the job would need fewer victims without its pauses.
   std::optional<Way> wait_out_pause(const QueueEntry& entry, const Bitmap& nodes, const Way& way);
 
@@ -45,6 +45,7 @@ class PreemptionSearch {
   ShapeChoice& shapes_;
   std::optional<Preemption> preemption_;
   std::set<Key> failed_;  // A search that has failed also fails later in the pass, and for a lower priority.
+  std::set<std::pair<Key, std::uint32_t>> beyond_limits_;  // The number is QueuedJob::claim_kind.
   int backfill_searches_left_ = 100;
 };
 
