@@ -11,6 +11,7 @@
 #include "translate/cred.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/request_variables.hpp"
+#include "translate/run_qos.hpp"
 #include "translate/tres.hpp"
 #include "wire/tres_text.hpp"
 
@@ -71,7 +72,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   m.step_id.job_id = job.id;
   m.step_id.sluid = job.sluid;
   m.account = r.account;
-  m.qos = r.qos;
+  m.qos = run_qos(state, job);
   m.resv_name = job.reservation;
   m.partition = job.partition;
   m.batch_host = job.batch_host;

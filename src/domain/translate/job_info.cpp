@@ -20,6 +20,7 @@
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/info.hpp"
+#include "translate/run_qos.hpp"
 #include "translate/sharing.hpp"
 #include "translate/tres.hpp"
 #include "wire/msg/job_requests.hpp"
@@ -398,8 +399,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.priority = state::shown_priority(scale, job, partition);
   if (job.state.suspended() && !job.waits_turn) info.priority = 0;
   set_partition_priorities(state, info, job, scale);
-  const bool lacks_qos = state.books->qos.size() != 0 && !state.books->qos.find(job.qos);  // unknown, or deleted
-  if (lacks_qos && !job.state.pending()) info.qos = "";
+  if (!job.state.pending()) info.qos = run_qos(state, job);
   if (job.state.pending() && !job.request->qos_list.empty()) info.qos = job.request->qos_list;
   info.assoc_id = job.assoc;
   info.cluster = state.settings.cluster_name;

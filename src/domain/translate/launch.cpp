@@ -10,6 +10,7 @@
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
 #include "translate/request_variables.hpp"
+#include "translate/run_qos.hpp"
 #include "translate/sharing.hpp"
 #include "translate/tres.hpp"
 
@@ -35,7 +36,7 @@ void add_components(std::vector<std::string>& environment, const state::ClusterS
     set("SLURM_JOB_NODELIST", job->allocation->nodes);
     set("SLURM_JOB_NUM_NODES", std::to_string(job->allocation->shares.size()));
     set("SLURM_JOB_PARTITION", job->partition);
-    if (!r.qos.empty()) set("SLURM_JOB_QOS", r.qos);
+    if (const std::string qos = run_qos(state, *job); !qos.empty()) set("SLURM_JOB_QOS", qos);
     if (!job->reservation.empty()) set("SLURM_JOB_RESERVATION", job->reservation);
     const model::JobSize size = effective_size(state, *job);
     if (size.pn_min_memory & model::kMemoryPerCpu) {
@@ -143,7 +144,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.job_mem = size.pn_min_memory;
   m.cred_version = version;
   m.account = r.account;
-  m.qos = r.qos;
+  m.qos = run_qos(state, job);
   m.resv_name = job.reservation;
   m.profile = r.profile;
   m.tres_bind = r.tres_bind;

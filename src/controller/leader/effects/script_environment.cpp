@@ -10,6 +10,7 @@
 #include "base/sluid.hpp"
 #include "model/client_rules.hpp"
 #include "translate/allocation.hpp"
+#include "translate/run_qos.hpp"
 #include "translate/sharing.hpp"
 
 namespace flurm::ctld {
@@ -74,7 +75,7 @@ exec::Environment script_environment(const state::ClusterState& state, const mod
   env.set("SLURM_JOB_END_TIME", std::to_string(job.end_time.v));
   if (job.sluid) env.set("SLURM_JOB_SLUID", sluid_text(job.sluid));
   set_unless_empty(env, "SLURM_JOB_EXTRA", r.extra);
-  set_unless_empty(env, "SLURM_JOB_QOS", r.qos);
+  set_unless_empty(env, "SLURM_JOB_QOS", run_qos(state, job));
   env.set("SLURM_JOB_GID", std::to_string(r.group_id));
   env.set("SLURM_JOB_GROUP", group);
   env.set("SLURM_JOBID", std::to_string(job.id.v));
