@@ -56,7 +56,9 @@ std::string certainty_text(const State& state, const model::Job& job, const sche
                    "this one.";
     case Certainty::never:
       return job.reason == model::JobReason::dependency_never_satisfied
-                 ? "Never. Cancel the job, or remove its dependency: " + update_command(job, "Dependency=")
+                 ? "Never, unless the job that it depends on is requeued. Otherwise cancel this one, or remove its "
+                   "dependency: " +
+                       update_command(job, "Dependency=")
                  : "Never, unless the request or the cluster's configuration changes.";
     default:
       return why_unknown(state, found);

@@ -81,6 +81,9 @@ class Explainer {
                              : fmt::format("{} after {} on {}.", ending_text(job_), ran, nodes));
     else if (state::is_undecided(job_))
       begin("has failed. It may be retried when its nodes have cleaned up.");
+    else if (job_.state.completing() && job_.preempt_time)
+      begin(fmt::format("was preempted by {}, and is requeued when its nodes have cleaned up.",
+                        preemptor_text(state_, viewer_, job_)));
     else if (job_.state.completing())
       begin("was requeued and is waiting for its nodes to finish cleaning up.");
     else if (is_being_preempted(job_))

@@ -108,7 +108,8 @@ UserJobs jobs_of_user(const Asked& asked) {
 
 std::string run_text(const Asked& asked, const model::Job& job, TimeS now) {
   const State& state = *asked.state;
-  if (job.state.completing()) return "requeued; its nodes are cleaning up";
+  if (job.state.completing())
+    return fmt::format("{}; its nodes are cleaning up", job.preempt_time ? "preempted" : "requeued");
   std::string text = fmt::format("{} on {}", span_text(job.run_time(now)), job.allocation ? job.allocation->nodes : "");
   if (is_being_preempted(job))
     return fmt::format("{}, being preempted by {} in {}", text, preemptor_text(state, asked.viewer, job),

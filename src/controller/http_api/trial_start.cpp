@@ -44,7 +44,7 @@ TrialStart trial_start(sched::Planner& planner, const State& state, sched::Limit
 }
 
 std::string preemption_note(const State& state, const model::Job& job, const TrialStart& start) {
-  const std::string preempts = start.preempted != 0 ? "preempts " + count_text(start.preempted, "job") : "";
+  std::string preempts = start.preempted != 0 ? "preempts " + count_text(start.preempted, "job") : "";
   if (!is_preemptable(state, job)) return preempts;
   return preempts + (preempts.empty() ? "" : ", and ") + "can be preempted";
 }

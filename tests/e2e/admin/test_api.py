@@ -166,7 +166,7 @@ class OpenCluster(unittest.TestCase):
         self.assertIn("Expected start\n  Unknown", c.flurm("explain", job))
         c.run("scancel", first)
         c.wait_reason(job, "DependencyNeverSatisfied")
-        self.assertIn("Expected start\n  Never. Cancel the job", c.flurm("explain", job))
+        self.assertIn("Expected start\n  Never, unless the job that", c.flurm("explain", job))
         self.assertIsNone(c.ask(f"/api/jobs/{job}/explain")["start"]["time"])
 
     @as_root
