@@ -64,7 +64,8 @@ io::Task<> JobEnd::run() {
 io::Task<> JobEnd::end_on(model::NodeId node) {
   if (const auto found = signals_.find({effect_.job, node}); found != signals_.end()) {
     const auto last_signal = found->second;
-    std::ignore = co_await last_signal->wait(io::Deadline::in_ms(std::uint64_t{context_.config->msg_timeout} * 1000));
+    const auto deadline = io::Deadline::in_ms(std::uint64_t{context_.config->msg_timeout} * 1000);
+    std::ignore = co_await last_signal->wait(deadline);
   }
   Rejections rejections(*this, context_, delivery_);
   auto ending = repeat(services_.end_gate, [&](unsigned attempt) { return end_once(node, attempt, rejections); });
