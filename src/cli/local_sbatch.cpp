@@ -11,6 +11,21 @@
 #include "exec/run_program.hpp"
 
 namespace flurm::cli {
+namespace {
+
+/// The memory options exclude each other, and one in the script or on the command line wins over a variable.
+bool yields_to_other_memory_option(std::string_view option, std::string_view given) {
+  const auto is_given = [&](std::string_view name) {
+    return std::ranges::any_of(std::string_view("= \t'"),
+                               [&](char next) { return given.contains(fmt::format("--{}{}", name, next)); });
+  };
+  constexpr std::string_view kMemoryOptions[] = {"mem", "mem-per-cpu", "mem-per-gpu"};
+  return std::ranges::count(kMemoryOptions, option) != 0 &&
+         std::ranges::any_of(kMemoryOptions,
+                             [&](std::string_view other) { return other != option && is_given(other); });
+}
+
+}  // namespace
 
 LocalSbatch::LocalSbatch(const std::string& local_dir)
     : program_(find_program("sbatch", "").value_or("")), environment_(exec::environment_and({})) {
@@ -39,27 +54,56 @@ LocalSbatch::Errors LocalSbatch::test(const std::vector<std::string>& arguments,
   return {.own = line_from(error == std::string::npos ? 0 : error)};
 }
 
-std::vector<std::string> sbatch_options_of_environment() {
+std::vector<std::string> sbatch_options_of_environment(std::string_view given) {
   static constexpr std::pair<const char*, const char*> kVariables[] = {
       {"SBATCH_ACCOUNT", "account"},
       {"SBATCH_ARRAY_INX", "array"},
+      {"SBATCH_BATCH", "batch"},
+      {"SBATCH_BURST_BUFFER", "bb"},
+      {"SBATCH_CLUSTERS", "clusters"},
+      {"SBATCH_CLUSTER_CONSTRAINT", "cluster-constraint"},
+      {"SBATCH_CONSOLIDATE_SEGMENTS", "consolidate-segments"},
       {"SBATCH_CONSTRAINT", "constraint"},
+      {"SBATCH_CORE_SPEC", "core-spec"},
       {"SBATCH_CPUS_PER_GPU", "cpus-per-gpu"},
+      {"SBATCH_DELAY_BOOT", "delay-boot"},
+      {"SBATCH_DISTRIBUTION", "distribution"},
       {"SBATCH_EXCLUSIVE", "exclusive"},
       {"SBATCH_GPUS", "gpus"},
       {"SBATCH_GPUS_PER_NODE", "gpus-per-node"},
+      {"SBATCH_GPUS_PER_SOCKET", "gpus-per-socket"},
       {"SBATCH_GPUS_PER_TASK", "gpus-per-task"},
       {"SBATCH_GRES", "gres"},
+      {"SBATCH_GRES_FLAGS", "gres-flags"},
+      {"SBATCH_HINT", "hint"},
       {"SBATCH_JOB_NAME", "job-name"},
+      {"SBATCH_MEM_PER_CPU", "mem-per-cpu"},
+      {"SBATCH_MEM_PER_GPU", "mem-per-gpu"},
+      {"SBATCH_MEM_PER_NODE", "mem"},
+      {"SBATCH_NETWORK", "network"},
+      {"SBATCH_NO_REQUEUE", "no-requeue"},
+      {"SBATCH_OVERCOMMIT", "overcommit"},
       {"SBATCH_PARTITION", "partition"},
       {"SBATCH_QOS", "qos"},
+      {"SBATCH_REQUEUE", "requeue"},
+      {"SBATCH_REQ_SWITCH", "switches"},
       {"SBATCH_RESERVATION", "reservation"},
+      {"SBATCH_SEGMENT_SIZE", "segment"},
+      {"SBATCH_SPREAD_JOB", "spread-job"},
+      {"SBATCH_SPREAD_SEGMENTS", "spread-segments"},
+      {"SBATCH_THREADS_PER_CORE", "threads-per-core"},
+      {"SBATCH_THREAD_SPEC", "thread-spec"},
       {"SBATCH_TIMELIMIT", "time"},
+      {"SBATCH_TRES_PER_TASK", "tres-per-task"},
+      {"SBATCH_USE_MIN_NODES", "use-min-nodes"},
       {"SBATCH_WCKEY", "wckey"},
+      {"SLURM_CLUSTERS", "clusters"},
+      {"SLURM_HINT", "hint"},
   };
   std::vector<std::string> options;
   for (const auto& [variable, option] : kVariables)
-    if (const char* value = std::getenv(variable)) options.push_back(fmt::format("--{}={}", option, value));
+    if (const char* value = std::getenv(variable); value && !yields_to_other_memory_option(option, given))
+      options.push_back(fmt::format("--{}={}", option, value));
   return options;
 }
 

@@ -2,6 +2,7 @@
 // environment, and its own checks.
 #pragma once
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace flurm::cli {
@@ -26,7 +27,8 @@ class LocalSbatch {
   std::vector<std::string> environment_;
 };
 
-/// The options that SBATCH_* variables stand for, as far as they decide a job's start.
-std::vector<std::string> sbatch_options_of_environment();
+/// The options that SBATCH_* variables stand for, as far as they decide a job's start. `given` has the options of
+/// the script and the command line.
+std::vector<std::string> sbatch_options_of_environment(std::string_view given);
 
 }  // namespace flurm::cli

@@ -6,13 +6,19 @@
 #include <optional>
 
 #include "cli/local_sbatch.hpp"
+#include "conf/retry_options.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::cli {
 namespace {
 
-/// The directives before the first command; none unless the file is a script.
-Result<std::optional<std::string>> directives_of(const std::string& path) {
+struct Directives {
+  std::string lines;  ///< those before the first command
+  std::string error;  ///< why the script's #FLURM lines would be rejected
+};
+
+/// None unless the file is a script.
+Result<std::optional<Directives>> directives_of(const std::string& path) {
   constexpr std::size_t kScriptBytesMax = std::size_t{64} << 20;
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error)) return std::nullopt;
@@ -28,7 +34,8 @@ Result<std::optional<std::string>> directives_of(const std::string& path) {
         line.starts_with("#BSUB"))
       lines.append(line) += '\n';
   }
-  return lines;
+  const auto read = conf::read_retry_directives(script);
+  return Directives{std::move(lines), read ? "" : read.error().text};
 }
 
 std::string quoted_word(std::string_view word) {
@@ -49,24 +56,25 @@ std::string percent_encoded(std::string_view text) {
 }  // namespace
 
 Result<void> print_availability(const ObserveOptions& options, const std::vector<std::string>& arguments) {
-  // As in sbatch, the command line overrides the environment, and that overrides the script.
-  std::string script, words;
-  for (const std::string& word : arguments.empty() ? arguments : sbatch_options_of_environment())
-    words += quoted_word(word);
+  std::string script, script_error, variables, words;
   for (const std::string& word : arguments) {
     FLURM_TRY(const auto directives, word.starts_with('-') ? std::nullopt : directives_of(word));
     if (directives) {
-      script = "-J " + quoted_word(std::filesystem::path(word).filename().string()) + *directives;
+      script = "-J " + quoted_word(std::filesystem::path(word).filename().string()) + directives->lines;
+      script_error = directives->error;
       break;
     }
     words += quoted_word(word);
   }
+  for (const std::string& word : arguments.empty() ? arguments : sbatch_options_of_environment(script + words))
+    variables += quoted_word(word);
   const LocalSbatch sbatch(options.local_dir);
   const LocalSbatch::Errors errors = sbatch.test(arguments, !script.empty());
   std::string query;
-  for (const auto& [name, value] : {std::pair{"options", script + words},
+  // As in sbatch, the command line overrides the environment, and that overrides the script.
+  for (const auto& [name, value] : {std::pair{"options", script + variables + words},
                                     {"release", sbatch.release()},
-                                    {"client_error", errors.own},
+                                    {"client_error", script_error.empty() ? errors.own : script_error},
                                     {"test_error", errors.controller}})
     if (!value.empty()) query += fmt::format("{}={}&", name, percent_encoded(value));
   return print_report(options, "/api/where", false, query);

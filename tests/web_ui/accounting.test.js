@@ -76,6 +76,11 @@ withPage('Accounts is a tree of sums, with blanks for hidden jobs', {}, async (p
   await photograph(page, 'accounts');
   await page.setViewportSize(PHONE);
   await photograph(page, 'accounts-phone');
+  for (const name of ['Share of usage', 'Shares']) {
+    const {x, width} = await page.getByText(name, {exact: true}).boundingBox();
+    assert.ok(x + width <= PHONE.width, `${name} ends at ${x + width}`);
+  }
+  assert.deepEqual(await damagedWords(page, 'td'), []);
   await signIn(page, 'sys', 'accounts');
   await see('Jobs are not counted');
   assert.deepEqual([await counts('science'), await counts('physics'), await counts('chem')], [',,,', '1,0,0,2', ',,,']);

@@ -1,5 +1,6 @@
 // The queue, arrays and forms, on an open cluster without accounting whose job IDs have eight digits.
 import assert from 'node:assert/strict';
+import {spawnSync} from 'node:child_process';
 import {writeFileSync} from 'node:fs';
 import {afterEach} from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -17,6 +18,23 @@ withPage('a script with slashes can be typed into Where', {}, async page => {
   await signIn(page, 'root', 'where');
   await page.getByLabel('Options or script').pressSequentially(text);
   assert.equal(await page.getByLabel('Options or script').inputValue(), text);
+});
+
+withPage('Where does not say "now" for what sbatch rejects', {}, async page => {
+  const accepts = (...words) => spawnSync('sbatch', ['-H', '-o/dev/null', ...words]).status === 0;
+  async function startOf(text) {
+    await show(page, 'queue');
+    await page.getByLabel('Options or script').waitFor({state: 'detached'});
+    await show(page, 'where');
+    await page.getByLabel('Options or script').fill(text);
+    await press(page, 'When would it start?');
+    return page.locator('section', {hasText: 'Start of this job'}).locator('p').first().textContent();
+  }
+  submit('-H', SLEEP);  // the page takes the release of sbatch from the newest job
+  await signIn(page, 'root', 'queue');
+  assert.match(await startOf('-w n1,n2 -N1'), accepts('-w', 'n1,n2', '-N1', SLEEP) ? /^now$/ : /^rejected/);
+  assert.match(await startOf('#!/bin/sh\n#SBATCH -t 5\necho\n#FLURM --retry=2\n'), /^rejected: #FLURM in line 4 /);
+  assert.equal(await startOf('#!/bin/sh\n#SBATCH -t 5\ncat <<END\nany\n#FLURM --retry=2\nEND\n'), 'now');
 });
 
 withPage("a suspended job's clocks stand at the values of squeue, and go on from there", {}, async (page, see) => {

@@ -87,11 +87,13 @@ Report account_list(const State& state, const Viewer& viewer, bool with_unlisted
     const acct::Usage* usage = state.assoc_usage.find(each->id);
     const auto share =
         each->parent_id == 0 ? acct::FairShare{.shares_norm = 1, .usage_norm = 1} : *shares.find(each->id);
-    out.json.add(account_row(viewer, each->account, jobs[each->account])
-                     .set("depth", depth)
-                     .set("billed_hours", usage ? usage->raw / 3600 : 0.0)
-                     .set("usage", share.usage_norm)
-                     .set("shares", share.shares_norm));
+    Json row = account_row(viewer, each->account, jobs[each->account]).set("depth", depth);
+    // A member sees the account's name and jobs, but its usage only if sshare shows that too.
+    if (viewer.may(Action::view_shares, policy::target_of(*each)))
+      row.set("billed_hours", usage ? usage->raw / 3600 : 0.0)
+          .set("usage", share.usage_norm)
+          .set("shares", share.shares_norm);
+    out.json.add(row);
   }
   if (with_unlisted)
     for (const auto& [name, sum] : unlisted) out.json.add(account_row(viewer, name, sum).set("depth", 0));

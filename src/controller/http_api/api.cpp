@@ -249,6 +249,11 @@ class Api::Routes {
     return is_public ? Action::check_health : route.action;
   }
 
+  static bool may_name_past_jobs(const Asked& asked) {
+    const auto job = find_job(*asked.state, asked.viewer, asked.subject);
+    return !job || has_past_preemptor(*asked.state, **job);
+  }
+
   io::Task<> add_accounting_privacy(Asked& asked) {
     if (ctld::accounting_hosts(*asked.config).empty()) co_return;
     const auto is_due = [this] { return io::monotonic_ms() >= accounting_.private_data_due_ms; };
@@ -280,6 +285,10 @@ class Api::Routes {
     }
     if (route.kind == Kind::events) co_return feed_.open(asked);
     asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
+    // Other explanations do not wait for the accounting daemon.
+    if (route.question == &JobQuestions::explain && !asked.viewer.is_operator() && may_name_past_jobs(asked)) {
+      co_await add_accounting_privacy(asked);
+    }
     if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();
     auto making = route.handle     ? route.handle(controller_, asked)
                   : route.question ? (questions_.*route.question)(asked)

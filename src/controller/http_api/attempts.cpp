@@ -211,6 +211,12 @@ std::optional<std::uint32_t> visible_preemptor(const State& state, const Viewer&
   return is_visible ? std::optional(preemptor.v) : std::nullopt;
 }
 
+bool has_past_preemptor(const State& state, const model::Job& job) {
+  const auto is_past = [&](JobId id) { return id.v != 0 && !state.job(id); };
+  return is_past(preemptor_of(state, job)) ||
+         std::ranges::any_of(attempts_of(state, job), is_past, &Attempt::preempted_by);
+}
+
 JobId preemptor_of(const State& state, const model::Job& job) {
   if (job.recovery && job.recovery->preempted_by.v != 0) return job.recovery->preempted_by;
   const AttemptList attempts = has_finished_run(job) ? attempts_of(state, job) : AttemptList();

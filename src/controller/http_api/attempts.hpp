@@ -9,6 +9,8 @@ std::string visible_evidence(const Viewer& viewer, const std::string& evidence);
 
 /// The ID of a preempting job, unless it is 0 or the viewer may not see that job.
 std::optional<std::uint32_t> visible_preemptor(const State& state, const Viewer& viewer, JobId preemptor);
+/// Whether the job was preempted by one that has left the queue, which the PrivateData of accounting may hide.
+bool has_past_preemptor(const State& state, const model::Job& job);
 /// Of the job's present or last run; 0 if that is not preempted, or the other job is not known.
 JobId preemptor_of(const State& state, const model::Job& job);
 

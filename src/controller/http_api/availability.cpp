@@ -7,6 +7,7 @@
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "conf/retry_options.hpp"
 #include "fmt/ranges.h"
 #include "handlers/submit/submission.hpp"
 #include "http_api/causes.hpp"
@@ -29,7 +30,7 @@ struct PartitionAnswer {
   std::vector<JobKind> kinds{};  // CPUs first
   std::optional<Result<model::Job>> requested{};
   std::optional<sched::Explanation> forecast{};  // of that job
-  std::size_t preempted = 0;                     // by that job
+  TrialStart start{};                            // of that job, where jobs can be preempted
 };
 
 Result<std::vector<PartitionAnswer>> partitions_for(const Asked& asked, const wire::JobDesc& desc) {
@@ -78,7 +79,8 @@ io::Task<> submit_request(ctld::Controller& c, const Asked& asked, const std::ve
   if (desc.partition && answers.size() > 1) {
     in_list = co_await submitted_by_each(c, asked, versions, desc);
   }
-  const std::string client_error = asked.parameter("client_error");
+  std::string client_error = asked.parameter("client_error");
+  if (const auto read = conf::read_retry_directives(asked.parameter("script")); !read) client_error = read.error().text;
   for (PartitionAnswer& answer : answers) {
     desc.partition = answer.partition->name;
     Result<model::Job> job = co_await submitted_by_each(c, asked, versions, desc);
@@ -121,27 +123,29 @@ io::Task<> add_forecasts(WorkerGroup& workers, const sched::Limits& limits, cons
       with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
       answer.forecast = sched::assess(planner_of_worker(), with, limits, job.id, now, local_recurrence(now));
       add_other_obstacles(*asked.state, *asked.config, job, now, *answer.forecast);
+      // The scheduler's text names the ID, which this job does not have.
+      if (job.priority == 0 && !answer.forecast->obstacles.empty())
+        answer.forecast->obstacles.front().text = "The job would be held until it is released.";
       if (asked.state->settings.preempt.enabled() && !answer.forecast->is_ineligible)
-        answer.preempted = trial_start(planner_of_worker(), *asked.state, limits, job, now).preempted;
+        answer.start = trial_start(planner_of_worker(), *asked.state, limits, job, now);
       cpu_ms += thread_cpu_ms() - before_ms;
     });
     co_await forecasting;
   }
 }
 
-/// The forecasts know nothing of the options that were ignored, so a start at once needs more evidence.
+/// The forecasts know nothing of ignored options or of what sbatch adds, so a start at once needs more evidence.
 void doubt_starts(const Asked& asked, const ctld::SbatchOptions& options, std::vector<PartitionAnswer>& answers) {
-  if (options.ignored.empty()) return;
   const std::string test_error = asked.parameter("test_error").substr(0, kClientErrorBytesMax);
   const bool has_begin_time =
       std::ranges::count(options.ignored, "--begin") + std::ranges::count(options.ignored, "-b") != 0;
   for (PartitionAnswer& answer : answers) {
-    if (!answer.forecast || !(answer.forecast->starts_now || answer.preempted != 0)) continue;
+    if (!answer.forecast || !(answer.forecast->starts_now || answer.start.preempted != 0)) continue;
     const bool was_tested = options.job.partition || answer.partition == asked.state->default_partition();
     if (was_tested && !test_error.empty()) {
       answer.requested = fail(Errc::einval, "sbatch --test-only: {}", test_error);
     } else if (has_begin_time) {
-      answer.preempted = 0;
+      answer.start = {};
       answer.forecast = {.obstacles = {{model::JobReason::begin_time, "The job waits for its begin time."}}};
     }
   }
@@ -279,14 +283,20 @@ class AvailabilityReport {
     const sched::Explanation& found = *answer.forecast;
     const ExpectedStart start = expected_start(state_, viewer_, *job, found, now_);
     std::string text = start.brief;
-    if (answer.preempted != 0)
-      text = fmt::format("now, by preempting {}{}", count_text(answer.preempted, "job"),
+    const std::size_t suspended = found.starts_now ? answer.start.suspended : 0;
+    if (answer.start.preempted != 0)
+      text = fmt::format("now, by preempting {}{}", count_text(answer.start.preempted, "job"),
                          found.starts_now || !found.forecast ? "" : "; it runs " + start.brief);
+    else if (suspended != 0)
+      text = "now, by suspending " + count_text(suspended, "job");
     else if (!found.obstacles.empty())
       text += ". " + found.obstacles[deciding_obstacle(found.obstacles)].text;
     if (job->partition != partition) text += fmt::format(" (the site moves the job to {})", job->partition);
     starts_ += line(partition, text);
-    return Json::object().set("text", text).set("start", start.json).set("preempted_jobs", answer.preempted);
+    return Json::object()
+        .set("text", text)
+        .set("start", start.json)
+        .set("preempted_jobs", answer.start.preempted + suspended);
   }
 
   const sched::Limits& limits_;

@@ -123,6 +123,14 @@ void add_other_obstacles(const State& state, const conf::Config& config, const m
                                .text = "The job cannot finish before its deadline.",
                                .is_permanent = true});
   }
+  const bool is_planned = found.certainty == sched::Certainty::firm || found.certainty == sched::Certainty::likely;
+  if (is_planned && job.misses_deadline(found.forecast->start)) {
+    found.certainty = sched::Certainty::unknown;
+    found.forecast.reset();
+    if (job.misses_deadline(found.likely_start)) found.likely_start = {};
+    found.obstacles.push_back({.reason = model::JobReason::deadline,
+                               .text = "The job would miss its deadline, unless other jobs end early."});
+  }
   if (!found.starts_now && found.certainty == sched::Certainty::now) found.certainty = sched::Certainty::unknown;
 }
 

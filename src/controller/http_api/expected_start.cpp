@@ -23,6 +23,8 @@ std::string why_unknown(const State& state, const sched::Explanation& found) {
       return "Unknown while the job depends on others.";
     case begin_time:
       return "Backfill plans the job once its begin time has come.";
+    case deadline:
+      return "Unknown: the planned start is too late for the deadline.";
     case node_not_avail:
       return "Unknown while the nodes are out of service.";
     case part_down:

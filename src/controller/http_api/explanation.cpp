@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kJobsInText = 3;
 
-/// What preemption has to do with a remedy, by Remedy::option.
+/// What preemption and the site's rules have to do with a remedy, by Remedy::option.
 using RemedyNotes = std::map<std::string, std::string>;
 
 std::string ending_text(const model::Job& job) {
@@ -345,6 +345,12 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
       notes[each.remedy.option] = std::move(each.note);
       found.remedies.insert(std::ranges::find(found.remedies, false, &sched::Remedy::starts_now),
                             std::move(each.remedy));
+    }
+  // The script is not asked: it cannot tell a trial from an update, and may act on one.
+  if (config.job_submit_plugins.contains("lua"))
+    for (const sched::Remedy& each : found.remedies) {
+      std::string& note = notes[each.option];
+      note += fmt::format("{}the site's rules may refuse this", note.empty() ? "" : "; ");
     }
   add_other_obstacles(state, config, job, now, found);
   Report report = Explainer(state, viewer, job, now).waiting(found, notes);

@@ -4,8 +4,6 @@
 // is none do further passes look for a job that starts by its priority, by preemption or in another QOS.
 #include "http_api/offers.hpp"
 
-#include <ctime>
-
 #include "acct/qos_list.hpp"
 #include "base/words.hpp"
 #include "conf/values.hpp"
@@ -17,8 +15,7 @@
 namespace flurm::api {
 namespace {
 
-/// Of one request: the CPU time after which no further pass begins, and the sizes that its searches try.
-constexpr std::int64_t kOfferPassesCpuMs = 1000;
+/// The sizes that the searches of one request try.
 constexpr std::size_t kOfferSearchStepsMax = 1000;
 constexpr sched::StartableJob kSmallestSize{.count = 1, .minutes = 1};
 
@@ -61,12 +58,6 @@ sched::StartableJob whole_partition(const State& state, const JobKind& kind) {
 
 std::string limit_option(std::uint32_t minutes) {
   return minutes >= kNoVal32 / 60 ? "UNLIMITED" : conf::time_text(minutes * 60);
-}
-
-std::int64_t thread_cpu_ms() {
-  timespec used{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  return (used.tv_sec * 1000) + (used.tv_nsec / 1'000'000);
 }
 
 wire::JobDesc OfferFinder::description(const JobKind& kind, const Offer& offer) const {
@@ -120,7 +111,7 @@ void OfferFinder::search_free_resources(const std::vector<JobKind*>& kinds) cons
 }
 
 io::Task<std::optional<TrialStart>> OfferFinder::run_pass(const model::Job& job) {
-  if (passes_cpu_ms_ >= kOfferPassesCpuMs) co_return std::nullopt;
+  if (passes_cpu_ms_ >= kTrialPassesCpuMs) co_return std::nullopt;
   TrialStart start;
   auto passing = workers_.run(asked_.viewer.name, [&] {
     const std::int64_t before_ms = thread_cpu_ms();
@@ -132,7 +123,7 @@ io::Task<std::optional<TrialStart>> OfferFinder::run_pass(const model::Job& job)
 }
 
 io::Task<bool> OfferFinder::holds(const JobKind& kind, Offer& offer, bool with_pass) {
-  if (with_pass && passes_cpu_ms_ >= kOfferPassesCpuMs) co_return false;
+  if (with_pass && passes_cpu_ms_ >= kTrialPassesCpuMs) co_return false;
   auto submitting = trial_submission(controller_, asked_, version_, description(kind, offer));
   const Result<model::Job> job = co_await submitting;
   co_await ctld::let_others_in(controller_);
@@ -176,6 +167,10 @@ io::Task<> OfferFinder::confirm_free_offers(JobKind& kind) {
       if (!has_smaller) continue;
       offer = co_await enlarge(kind, offer, *size, false);
     }
+    // With gang scheduling, the cores of lower tiers count as free, and only a pass tells whose they are.
+    if (asked_.state->settings.preempt.gang()) {
+      co_await holds(kind, offer, true);
+    }
     if (kind.offers.empty() || offer.size.count > kind.offers.front().size.count) add_offer(kind, std::move(offer));
   }
 }
@@ -184,7 +179,7 @@ io::Task<> OfferFinder::suggest_other_qos(JobKind& kind) {
   if (request_.qos || !kind.smallest) co_return;
   const std::vector<std::string> names = other_qos_of(*asked_.state, *kind.smallest);
   for (const std::string& name : names) {
-    if (passes_cpu_ms_ >= kOfferPassesCpuMs) break;
+    if (passes_cpu_ms_ >= kTrialPassesCpuMs) break;
     wire::JobDesc desc = description(kind, {.size = kSmallestSize});
     desc.qos = name;
     auto submitting = trial_submission(controller_, asked_, version_, std::move(desc));
@@ -208,7 +203,7 @@ io::Task<> OfferFinder::find(const std::vector<JobKind*>& kinds) {
     if (!kind->smallest) continue;
     co_await confirm_free_offers(*kind);
     if (!kind->offers.empty() || !lacks_only_nodes(kind->free)) continue;
-    if (passes_cpu_ms_ >= kOfferPassesCpuMs) kind->remark = "a start by priority or preemption was not tried";
+    if (passes_cpu_ms_ >= kTrialPassesCpuMs) kind->remark = "a start by priority or preemption was not tried";
     Offer offer{.size = kSmallestSize};
     const bool starts = co_await holds(*kind, offer, true);
     if (starts) overtaking.emplace_back(kind, std::move(offer));

@@ -69,7 +69,5 @@ class OfferFinder {
 
 /// As --time takes it.
 std::string limit_option(std::uint32_t minutes);
-/// Of the calling thread.
-std::int64_t thread_cpu_ms();
 
 }  // namespace flurm::api

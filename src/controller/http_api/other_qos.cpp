@@ -51,13 +51,26 @@ std::vector<QosRemedy> other_qos_remedies(sched::Planner& planner, const State& 
   // The job's partitions have admitted its user's groups already, and another QOS does not change that.
   const ctld::Owner owner{.name = job.request->user_name, .groups = ctld::allowed_groups(state)};
   const ctld::CheckContext context{.state = state, .config = config, .planner = planner, .owner = owner, .now = now};
-  std::vector<QosRemedy> remedies;
+  // A pass without the other pending jobs is cheap, and rules out each QOS that would not help even then.
+  State without_queue = state;
+  without_queue.pending = {};
+  sched::Planner short_planner;
+  std::vector<model::Job> candidates;
+  const std::int64_t first_end_ms = thread_cpu_ms() + (kTrialPassesCpuMs / 2);
   for (const std::string& name : names) {
-    const std::optional<model::Job> moved = moved_to_qos(context, job, name);
-    const TrialStart start = moved ? trial_start(planner, state, limits, *moved, now) : TrialStart();
-    const std::string option = "--qos=" + name;
-    if (moved && start.starts)
-      remedies.push_back({{option, option, "QOS=" + name, *moved}, preemption_note(state, *moved, start)});
+    std::optional<model::Job> moved = moved_to_qos(context, job, name);
+    if (moved &&
+        (thread_cpu_ms() >= first_end_ms || trial_start(short_planner, without_queue, limits, *moved, now).starts))
+      candidates.push_back(std::move(*moved));
+  }
+  std::vector<QosRemedy> remedies;
+  const std::int64_t end_ms = thread_cpu_ms() + (kTrialPassesCpuMs / 2);
+  for (const model::Job& moved : candidates) {
+    if (thread_cpu_ms() >= end_ms) break;
+    const TrialStart start = trial_start(planner, state, limits, moved, now);
+    const std::string name = moved.request->qos.str(), option = "--qos=" + name;
+    if (start.starts)
+      remedies.push_back({{option, option, "QOS=" + name, moved}, preemption_note(state, moved, start)});
   }
   return remedies;
 }

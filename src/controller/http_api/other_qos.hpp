@@ -13,7 +13,7 @@ struct QosRemedy {
   std::string note;  ///< of preemption_note()
 };
 /// For an eligible, pending job. Each update has passed the checks of `scontrol update` except for the job_submit
-/// plugins. Costs a pass for each QOS: not for the loop's thread.
+/// plugins. Costs passes for up to kTrialPassesCpuMs: not for the loop's thread.
 std::vector<QosRemedy> other_qos_remedies(sched::Planner& planner, const State& state, const conf::Config& config,
                                           const sched::Limits& limits, const model::Job& job, TimeS now);
 

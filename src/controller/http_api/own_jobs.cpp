@@ -22,7 +22,7 @@ struct PendingGroup {
 };
 
 struct UserJobs {
-  std::vector<const model::Job*> running, failed;
+  std::vector<const model::Job*> running, suspended, failed;
   std::map<std::pair<model::JobReason, std::string_view>, PendingGroup> pending;
   std::uint64_t pending_count = 0, other_ended = 0;
 
@@ -34,7 +34,7 @@ struct UserJobs {
       pending_count += job.pending_count();
       if (!group.first || job.priority > group.first->priority) group.first = &job;
     } else if (!job.state.ended()) {
-      running.push_back(&job);
+      (job.state.suspended() ? suspended : running).push_back(&job);
     } else if (has_failed(job)) {
       failed.push_back(&job);
     } else {
@@ -115,24 +115,27 @@ std::string run_text(const Asked& asked, const model::Job& job, TimeS now) {
     return fmt::format("{}, being preempted by {} in {}", text, preemptor_text(state, asked.viewer, job),
                        span_text(job.end_time - now));
   if (const auto left = time_left_of(state, job, now)) text += fmt::format(", {} left", span_text(*left));
-  return text + (job.state.suspended() ? ", suspended" : "");
+  return text;
 }
 
 Report report_on(const Asked& asked, const UserJobs& jobs, const std::vector<PendingGroup>& groups, TimeS now) {
   const State& state = *asked.state;
   const std::string other = asked.parameter("user"), user = other.empty() ? asked.viewer.name : other;
   const std::string summary = fmt::format(
-      "User {} has {} running and {} pending{}.", user, count_text(jobs.running.size(), "job"), jobs.pending_count,
+      "User {} has {} running{} and {} pending{}.", user, count_text(jobs.running.size(), "job"),
+      jobs.suspended.empty() ? "" : fmt::format(", {} suspended", jobs.suspended.size()), jobs.pending_count,
       jobs.failed.empty() ? "" : fmt::format("; {} failed recently", jobs.failed.size()));
   Report out{Json::object().set("summary", summary), printable(summary) + "\n"};
-  out.json.set("running", listed(out, state, "Running", jobs.running,
-                                 [&](const model::Job& job) { return run_text(asked, job, now); }));
+  const auto describe_run = [&](const model::Job& job) { return run_text(asked, job, now); };
+  out.json.set("running", listed(out, state, "Running", jobs.running, describe_run));
+  out.json.set("suspended", listed(out, state, "Suspended", jobs.suspended, describe_run));
   out.json.set("pending", pending_groups(out, asked, groups, now));
   out.json.set("failed", listed(out, state, "Failed", jobs.failed, [&](const model::Job& job) {
                  return cause_of_end(state, asked.viewer, job).value_or(Failure{}).text;
                }));
   out.json.set("counts", Json::object()
                              .set("running", jobs.running.size())
+                             .set("suspended", jobs.suspended.size())
                              .set("pending", jobs.pending_count)
                              .set("failed", jobs.failed.size())
                              .set("other_ended", jobs.other_ended));

@@ -318,6 +318,17 @@ class ClosedCluster(unittest.TestCase):
             self.assertEqual([(each["name"], len(each["limits"])) for each in c.ask("/api/qos")], [("normal", 1)])
 
     @as_root
+    def test_accounts_have_usage_where_sshare_has(self):
+        with ObservedWithAccounting(1, "PrivateData=usage\n", ours=True) as c:
+            for words in ("account lab", "user daemon,bin account=lab", "coordinator account=lab names=bin"):
+                c.run("sacctmgr", "-i", "add", *words.split())
+            wait_for(lambda: "daemon" in c.run("sshare", "-ahP", "-oUser", user="bin"), 30, "the coordinator")
+            for user, is_shown in (("daemon", False), ("bin", True)):
+                (lab,) = [each for each in c.ask("/api/accounts", c.token(user)) if each["name"] == "lab"]
+                self.assertEqual([key in lab for key in ("billed_hours", "usage", "shares")], [is_shown] * 3)
+                self.assertEqual("lab|" in c.run("sshare", "-ahP", "-oAccount,User", user=user).split(), is_shown)
+
+    @as_root
     def test_a_limit_that_only_backfill_meets(self):
         """The job asks for one CPU, but would be allocated the whole node once that is free."""
         with ObservedWithAccounting(1, enforce="associations,limits", ours=True) as c:

@@ -105,6 +105,37 @@ class Borrowing(unittest.TestCase):
         self.assertIn("note: 'sacctmgr list transactions' has", c.run("flurm", "audit", "--user=root"))
 
 
+class WithoutGraceTime(unittest.TestCase):
+    def test_the_preemptor_is_named_during_the_cleanup_and_after_its_purge(self):
+        with Labs("KillWait=300", "MinJobAge=2") as c:
+            victim, preemptor = in_grace_time(c)
+            wait_for(lambda: [victim, "COMPLETING"] in c.squeue("%i %T"), 30, "the cleanup")
+            self.assertIn(f"was preempted by job {preemptor},", explained(c, victim, user=ANN)["summary"])
+            c.run("touch", victim + ".go")
+            c.wait_state(preemptor, "RUNNING", seconds=60)
+            c.run("scontrol", "hold", victim)
+            c.run("scancel", preemptor)
+            wait_for(lambda: [preemptor] not in c.squeue("%i", "-tall"), 90, "the purge")
+            (attempt,) = explained(c, victim, user=ANN)["attempts"]
+            self.assertEqual(attempt["text"], f"Was preempted by job {preemptor}.")
+
+
+class SiteRules(unittest.TestCase):
+    def test_another_qos_among_many_that_the_site_may_refuse(self):
+        script = ("function slurm_job_submit() return slurm.SUCCESS end\n"
+                  "function slurm_job_modify() return slurm.ERROR end\n")
+        with Labs("JobSubmitPlugins=lua", files={"job_submit.lua": script}) as c:
+            useless = ",".join(f"q{number}" for number in range(15))
+            c.sacctmgr("add", "qos", useless, "Priority=5", "GrpTRES=gres/gpu=0")
+            c.sacctmgr("modify", "user", ANN, "set", "qos+=" + useless)
+            wait_for(lambda: c.try_run("sbatch", "--test-only", "-qq14", *SLEEP, user=ANN).returncode == 0, 60, "q14")
+            c.start_job("-G2")
+            job = c.submit("-G2", "-t30", *SLEEP, user=ANN)
+            c.wait_reason(job, "QOSGrpGRES")
+            self.assertEqual([(each["text"], each["note"]) for each in explained(c, job, user=ANN)["changes"]],
+                             [("--qos=borrow", "can be preempted; the site's rules may refuse this")])
+
+
 class Private(unittest.TestCase):
     def test_a_hidden_job_is_not_named(self):
         with Labs("PrivateData=jobs", grace_s=300) as c:

@@ -110,7 +110,7 @@ class Remedies(unittest.TestCase):
         c.submit("-H")
         c.wait_reason(c.submit("-t5", user="bin"), "Resources")
         told = explained(c, user="bin")
-        self.assertEqual(told["counts"], {"running": 1, "pending": 8, "failed": 1, "other_ended": 0})
+        self.assertEqual(told["counts"], {"running": 1, "suspended": 0, "pending": 8, "failed": 1, "other_ended": 0})
         self.assertEqual([(each["reason"], each["count"], each["start"]["certainty"]) for each in told["pending"]],
                          [("JobHeldUser", 7, "unknown"), ("Resources", 1, "firm")])
         self.assertRegex(text(c, user="bin"), rf"Failed\n  {failed} .* exited with code 3")

@@ -90,6 +90,34 @@ class Where(unittest.TestCase):
                          (["now"], ["Not considered: --hint, #PBS."]))
         self.assertEqual(len(c.squeue("%i")), 1)
 
+    def test_variables_for_memory(self):
+        c = self.c
+        for variable in ("SBATCH_MEM_PER_NODE", "SBATCH_MEM_PER_CPU"):
+            env = {variable: "900G"}
+            self.assertRegex(c.tool("where", "-n1", "-t5", env=env).stdout,
+                             r"(?s)debug +(rejected|never).*short +(rejected|never)")
+            self.assertRegex(c.tool("where", "-n1", "-t5", "--mem=10", env=env).stdout, r"debug +now\n")
+
+    def test_a_failure_of_test_only_counts_without_ignored_options(self):
+        told = self.c.ask("/api/where?options=-pdebug&test_error=no", self.c.token())
+        self.assertEqual(told["partitions"][0]["request"]["text"], "rejected: sbatch --test-only: no")
+
+    def test_a_directive_after_the_first_command(self):
+        c = self.c
+        pathlib.Path(c.work, "late.sh").write_text("#!/bin/sh\n#SBATCH -t 5\necho\n#FLURM --retry=2\n")
+        self.assertNotEqual(c.try_run("sbatch", "late.sh").returncode, 0)
+        self.assertRegex(c.tool("where", "late.sh").stdout, r"short +rejected: #FLURM in line 4 .* follows the first")
+
+    def test_a_start_after_the_deadline(self):
+        late, in_time = (self.partitions(f"-pdebug -N2 --exclusive -t1 --deadline=now+{minutes}minutes")["debug"]
+                         for minutes in (5, 90))
+        self.assertRegex(late["request"]["text"], "^unknown.* The job would miss its deadline")
+        self.assertRegex(in_time["request"]["text"], "^by ")
+
+    def test_a_held_job_has_no_id(self):
+        self.assertEqual(self.partitions("-H")["debug"]["request"]["text"],
+                         "unknown. The job would be held until it is released.")
+
     def test_wrong_options(self):
         for options, error in (("-n x", "expected a number"), ("--mem=1X", "a size"), ("-t", "needs a value"),
                                ("nosuch.sh", "neither an option"), ("-pno", "partition no does not exist"),
@@ -165,6 +193,23 @@ class Submission(unittest.TestCase):
             self.assertEqual((offer["count"], offer.get("time_limit_minutes")), (3, 100))
             c.wait_state(c.submit(*shlex.split(offer["command"])[1:], *SLEEP), "RUNNING")
             self.assertIn("jobs per hour", self.starts(c, "-t1")[0])
+
+
+@ours_only
+class Gang(unittest.TestCase):
+    def test_a_job_that_would_suspend_others(self):
+        with Observed(1, "PreemptType=preempt/partition_prio\nPreemptMode=SUSPEND,GANG\n"
+                         "PartitionName=high Nodes=ALL PriorityTier=5\n") as c:
+            options = "-phigh -n4 --mem=10 -t5"
+            self.assertEqual(Submission.starts(c, options), ["now"])
+            c.wait_state(low := c.submit("-n4", "--mem=10", "-t30", *SLEEP), "RUNNING")
+            self.assertEqual(Submission.starts(c, options), ["now, by suspending 1 job"])
+            self.assertRegex(c.flurm("where", "-phigh"), "sbatch --partition=high .*# suspends 1 job")
+            c.wait_state(c.submit(*options.split(), *SLEEP), "RUNNING")
+            c.wait_state(low, "SUSPENDED")
+            told = c.ask("/api/explain", c.token())
+            self.assertRegex(told["summary"], "has 1 job running, 1 suspended and 0 pending")
+            self.assertEqual([each["job"]["label"] for each in told["suspended"]], [low])
 
 
 @ours_only

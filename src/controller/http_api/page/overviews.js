@@ -13,7 +13,7 @@ function shortened(rows) {
 }
 
 export function accounts(main) {
-  const tree = polled('api/accounts?unlisted=1', 5, update), body = main.appendChild(el('div', {class: 'wrapped'}));
+  const tree = polled('api/accounts?unlisted=1', 5, update), body = main.appendChild(el('div', {class: 'wrapped accounts'}));
   const percent = part => part == null ? '' : `${(100 * part).toFixed(1)}%`, number = value => value == null ? '' : count(value);
 
   function update() {
@@ -29,7 +29,7 @@ export function accounts(main) {
           percent(each.shares)])),
       rows.length > ACCOUNTS_MAX && note(`Showing the ${ACCOUNTS_MAX} busiest of ${count(rows.length)} accounts.`),
       rows.some(each => each.running == null) && note('Jobs are not counted where you may see only some of them (PrivateData=jobs).'),
-      note('All figures include subaccounts. The last three columns match sshare and require accounting. Usage decays over time.')));
+      note('All figures include subaccounts. Usage and shares require accounting, and are blank where sshare hides them. Usage decays over time.')));
   }
   return update;
 }
