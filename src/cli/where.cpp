@@ -72,7 +72,8 @@ Result<void> print_availability(const ObserveOptions& options, const std::vector
   const LocalSbatch::Errors errors = sbatch.test(arguments, !script.empty());
   std::string query;
   // As in sbatch, the command line overrides the environment, and that overrides the script.
-  for (const auto& [name, value] : {std::pair{"options", script + variables + words},
+  const std::string all_options = script + variables + words;
+  for (const auto& [name, value] : {std::pair{"options", all_options},
                                     {"release", sbatch.release()},
                                     {"client_error", script_error.empty() ? errors.own : script_error},
                                     {"test_error", errors.controller}})
