@@ -114,7 +114,8 @@ class Top(unittest.TestCase):
             os.kill(c.pid("flurmctld"), signal.SIGCONT)
         minutes, seconds = map(int, c.squeue("%L", "-j", paused)[0][0].split(":"))
         top.see(f"0:{minutes:02}:{seconds:02}")
-        self.assertIn(f", {'1 min' if minutes else f'{seconds} s'} left, suspended", c.flurm("explain"))
+        left = "1 min" if minutes else f"{seconds} s"
+        self.assertRegex(c.flurm("explain"), rf"\nSuspended\n +{paused} +paused .*, {left} left\n")
 
     @unittest.skipUnless(os.geteuid() == 0, "needs other users")
     def test_private_data(self):
