@@ -1,6 +1,7 @@
 // state/races_test.cpp — reports, orders and configurations that come at an unlucky moment.
 #include "gtest/gtest.h"
 #include "state/edit.hpp"
+#include "state/warned_job.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state {
@@ -289,13 +290,7 @@ TEST(Races, jobs_are_kept_for_ever_where_the_configuration_says_so) {
 
 TEST(Races, a_finished_task_starts_over_with_a_warning_of_its_own) {
   World w;
-  SubmitJob submit = w.job(1);
-  submit.request.warn_signal = 10;
-  submit.request.warn_time = 30;
-  const JobId id = w.run(std::move(submit)).job;
-  w.start(id);
-  w.now = w.now + 40;
-  w.run(Tick{});
+  const JobId id = run_until_warned(w, 30);
   EXPECT_TRUE(w.at(id).time_limit_signaled);
   w.finish(id);
   EXPECT_EQ(w.run(RequeueJobs{.targets = {one(id)}}).code, Errc::success);

@@ -5,6 +5,7 @@
 #include "state/edit.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 #include "state/rules.hpp"
+#include "state/warned_job.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state {
@@ -193,13 +194,7 @@ TEST(State, cancel_before_during_and_after) {
 
 TEST(State, time_limit_ends_and_warns) {
   World w;
-  SubmitJob submit = w.job(1);
-  submit.request.warn_signal = 10;
-  submit.request.warn_time = 20;
-  const JobId id = w.run(std::move(submit)).job;
-  w.start(id);
-  w.now = w.now + 40;
-  w.run(Tick{});
+  const JobId id = run_until_warned(w, 20);
   ASSERT_EQ(w.state.effects.size(), 2u);  // launch, warning
   w.run(Tick{});
   EXPECT_EQ(w.state.effects.size(), 2u);  // once

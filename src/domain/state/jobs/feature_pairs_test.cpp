@@ -1,6 +1,7 @@
 // state/jobs/feature_pairs_test.cpp — an update or a requeue keeps right what depends on it.
 #include <gtest/gtest.h>
 
+#include "state/warned_job.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state::test {
@@ -93,13 +94,7 @@ TEST(EndTime, a_lower_limit_does_not_count_the_suspension_in_progress) {
 
 TEST(EndTime, a_later_one_renews_the_signal) {
   World w;
-  SubmitJob submit = w.job(1);
-  submit.request.warn_signal = 10;
-  submit.request.warn_time = 30;
-  const JobId id = w.run(std::move(submit)).job;
-  w.start(id);
-  w.now = w.now + 40;
-  w.run(Tick{});
+  const JobId id = run_until_warned(w, 30);
   ASSERT_TRUE(w.at(id).time_limit_signaled);
   UpdateJobs update = update_of(id);
   update.end_time = w.now + 600;
