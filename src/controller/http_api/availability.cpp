@@ -15,6 +15,7 @@
 #include "http_api/offers.hpp"
 #include "io/clock.hpp"
 #include "model/tres.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "translate/sbatch_options.hpp"
 #include "translate/scheduler_view.hpp"
 
@@ -86,8 +87,7 @@ io::Task<> submit_request(ctld::Controller& c, const Asked& asked, const std::ve
     Result<model::Job> job = co_await submitted_by_each(c, asked, versions, desc);
     if (job && in_list && !*in_list) job = *in_list;
     if (job && !client_error.empty()) job = fail(Errc::einval, "{}", client_error.substr(0, kClientErrorBytesMax));
-    if (job && std::ranges::count(split_names(job->partition), answer.partition->name) != 0)
-      job->partition = answer.partition->name;
+    if (job && state::lists_partition(job->partition, answer.partition->name)) job->partition = answer.partition->name;
     answer.requested = std::move(job);
     co_await ctld::let_others_in(c);
   }

@@ -5,10 +5,10 @@
 #include "http_api/offers.hpp"
 
 #include "acct/qos_list.hpp"
-#include "base/words.hpp"
 #include "conf/values.hpp"
 #include "handlers/submit/submission.hpp"
 #include "http_api/other_qos.hpp"
+#include "state/jobs/partition_list.hpp"
 #include "translate/sbatch_options.hpp"
 #include "translate/scheduler_view.hpp"
 
@@ -28,7 +28,7 @@ std::string size_options(const JobKind& kind, const Offer& offer) {
 
 /// The site's plugins, or an alternate partition, can move a job.
 bool is_in_partition(const model::Job& job, const JobKind& kind) {
-  return std::ranges::count(split_names(job.partition), kind.partition) != 0;
+  return state::lists_partition(job.partition, kind.partition);
 }
 
 bool lacks_only_nodes(const sched::StartOffer& offer) {

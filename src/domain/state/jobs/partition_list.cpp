@@ -6,15 +6,13 @@
 #include "base/words.hpp"
 #include "fmt/ranges.h"
 #include "state/edit.hpp"
+#include "state/rules.hpp"
 
 namespace flurm::state {
-namespace {
 
 bool lists_partition(std::string_view list, std::string_view name) {
   return list.contains(name) && std::ranges::count(split_names(list), name) != 0;
 }
-
-}  // namespace
 
 std::string listed_partitions(const model::Job& job) {
   const std::string& others = job.other_partitions.str();

@@ -9,6 +9,8 @@ namespace flurm::state {
 
 /// A comma list. For a job that has started, it is that of its next run.
 std::string listed_partitions(const model::Job& job);
+/// Whether the comma list has that name.
+bool lists_partition(std::string_view list, std::string_view name);
 /// The comma list without that name.
 std::string without_partition(std::string_view list, std::string_view name);
 
