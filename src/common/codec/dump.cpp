@@ -10,21 +10,6 @@
 namespace flurm::codec {
 namespace {
 constexpr std::size_t kLineTextMax = 200;  // a log line is no place for a whole job script
-
-/// What JSON needs to know about the fields of an open structure.
-struct JsonFields {
-  std::vector<std::string_view> names;
-  std::size_t value_at = 0;  // where the last field's value begins
-  bool has_several = false;  // that field has several values, which are written as a list
-};
-
-/// A thread writes one JSON dump at a time, because no description dumps anything itself.
-JsonFields& json_fields(std::size_t depth) {
-  thread_local std::vector<JsonFields> by_depth;
-  if (by_depth.size() <= depth) by_depth.resize(depth + 1);
-  return by_depth[depth];
-}
-
 }  // namespace
 
 void Dumper::line_break() {
@@ -50,18 +35,17 @@ void Dumper::lead() {
     if (!is_first) out_ += ',';
     return;
   }
-  JsonFields& fields = json_fields(levels_.size());
   const bool continues_field = !name && !is_first;
-  if (continues_field && !fields.has_several) out_.insert(fields.value_at, 1, '[');
-  if (!continues_field && fields.has_several) out_ += ']';
-  fields.has_several = continues_field;
+  if (continues_field && !level.has_several) out_.insert(level.value_at, 1, '[');
+  if (!continues_field && level.has_several) out_ += ']';
+  level.has_several = continues_field;
   if (!is_first) out_ += ',';
   if (continues_field) return;
   const std::string_view key = name ? name : "value";
-  const auto earlier = std::ranges::count(fields.names, key);
-  fields.names.push_back(key);
+  const auto earlier = std::ranges::count(level.names, key);
+  level.names.push_back(key);
   out_ += earlier == 0 ? fmt::format("\"{}\":", key) : fmt::format("\"{}#{}\":", key, earlier + 1);
-  fields.value_at = out_.size();
+  level.value_at = out_.size();
 }
 
 void Dumper::plain(std::string_view text) {
@@ -120,16 +104,15 @@ void Dumper::bytes(std::string& v) {
 void Dumper::open(bool list) {
   lead();
   levels_.push_back({list, false});
-  if (style_ == Style::json) json_fields(levels_.size()) = {};
   bool outermost = levels_.size() == 1;
   if (style_ == Style::json || (style_ == Style::line && !outermost)) out_ += list ? '[' : '{';
 }
 
 void Dumper::close() {
-  Level level = levels_.back();
-  if (style_ == Style::json && json_fields(levels_.size()).has_several) out_ += ']';
+  const bool is_list = levels_.back().list;
+  if (levels_.back().has_several) out_ += ']';
   levels_.pop_back();
-  if (style_ == Style::json || (style_ == Style::line && !levels_.empty())) out_ += level.list ? ']' : '}';
+  if (style_ == Style::json || (style_ == Style::line && !levels_.empty())) out_ += is_list ? ']' : '}';
   name_ = nullptr;
 }
 

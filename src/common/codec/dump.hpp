@@ -1,6 +1,7 @@
 // codec/dump.hpp — a message as text: one line for logs, indented for people, JSON for tests.
 #pragma once
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "codec/archive.hpp"
@@ -43,6 +44,10 @@ class Dumper final : public Archive {
     bool list;
     bool silent;  // an absent list: already written as null
     int values = 0;
+    // JSON needs these for the fields of a structure.
+    std::vector<std::string_view> names{};
+    std::size_t value_at = 0;  // where the last field's value begins
+    bool has_several = false;  // that field has several values, which are written as a list
   };
   void number(std::uint64_t v);
   void plain(std::string_view text);
