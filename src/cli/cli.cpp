@@ -88,6 +88,32 @@ void skip_entry_command(CLI::App& cluster, int& status) {
   skip->callback([&] { status = order_and_print(local_dir, "/api/cluster/skip-entry", arguments); });
 }
 
+void update_command(CLI::App& app, int& status) {
+  static std::string job, local_dir;
+  static Fields options;
+  auto* update = app.add_subcommand("update", "change the retries of a pending or running job, as #FLURM lines do");
+  update->add_option("JOB", job, "job ID, such as 12 or 12_3; that of an array means its unfinished tasks")->required();
+  const auto option = [&](const std::string& name, const char* type, const char* description) {
+    const auto store = [name](const std::string& value) { options[name] = value; };
+    update->add_option_function<std::string>("--" + name, store, description)->type_name(type);
+  };
+  option("retry", "N", "run up to N more times in all after failures");
+  option("retry-on", "LIST", "the causes that get a retry: node, stall, oom, timeout, error or all");
+  option("retry-exit", "LIST", "the exit codes that get a retry, such as 75,130-143");
+  option("retry-delay", "TIME", "wait so long before each retry");
+  option("retry-mem", "FACTOR", "multiply the memory after each oom, such as 2x");
+  option("retry-time", "FACTOR", "multiply the time limit after each timeout, such as 1.5x");
+  option("continue", "N", "continue up to N times in all after the time limit, a preemption or a node failure");
+  option("stall-timeout", "TIME", "end a run that has made no progress for so long");
+  option("stall-file", "PATH", "the file that shows progress");
+  update->add_option("--dir", local_dir, "directory of a local cluster")->type_name("DIR");
+  update->callback([&] {
+    status = job.empty() || job.find_first_not_of("0123456789_+") != std::string::npos
+                 ? report(fail(Errc::einval, "'{}' is not a valid job ID; use 12, or 12_3 for an array task", job))
+                 : order_and_print(local_dir, "/api/jobs/" + job + "/retry-options", options);
+  });
+}
+
 void support_bundle_command(CLI::App& app, int& status) {
   static BundleOptions options;
   auto* bundle =
@@ -562,6 +588,7 @@ int run(int argc, char** argv) {
   config_version_commands(*config, status);
   simulate_command(app, status);
   observing_commands(app, status);
+  update_command(app, status);
   report_commands(app, status);
   audit_command(app, status);
   accounts_commands(app, status);

@@ -19,6 +19,7 @@
 #include "http_api/page_files.hpp"
 #include "http_api/past_job.hpp"
 #include "http_api/priorities.hpp"
+#include "http_api/retry_update.hpp"
 #include "http_api/sign_in.hpp"
 #include "http_api/slurm_requests.hpp"
 #include "http_api/trends.hpp"
@@ -210,6 +211,7 @@ class Api::Routes {
         {"/api/jobs/{job}/cancel", manage_job, present, Kind::order, nullptr, change_job},
         {"/api/jobs/{job}/hold", manage_job, present, Kind::order, nullptr, change_job},
         {"/api/jobs/{job}/release", manage_job, present, Kind::order, nullptr, change_job},
+        {"/api/jobs/{job}/retry-options", manage_job, present, Kind::order, nullptr, change_retry_options},
         {"/api/priorities", view_job, present, Kind::list, priorities},
         {"/api/history", view_past_job, present, Kind::accounting, past_jobs},
         {"/api/history/{job}", view_past_job, present, Kind::past_job, past_job},

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/plural.hpp"
 #include "conf/values.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/node_health.hpp"
@@ -119,15 +120,28 @@ std::string retry_options_text(const model::JobRequest& request, const Viewer& v
   std::string text;
   if (request.retry_count != 0) {
     text += fmt::format(" --retry={} --retry-on={}", request.retry_count, retry_causes(request.retry_on));
+    if (!request.retry_exit_codes.empty()) text += " --retry-exit=" + request.retry_exit_codes.str();
+    if (request.retry_delay_s != 0) text += " --retry-delay=" + conf::time_text(request.retry_delay_s);
     if (request.retry_memory_percent > 100)
       text += fmt::format(" --retry-mem={:g}x", request.retry_memory_percent / 100.0);
     if (request.retry_time_percent > 100)
       text += fmt::format(" --retry-time={:g}x", request.retry_time_percent / 100.0);
   }
+  if (request.continue_count != 0) text += fmt::format(" --continue={}", request.continue_count);
   if (request.stall_timeout_s != 0) text += " --stall-timeout=" + conf::time_text(request.stall_timeout_s);
   if (!request.stall_file.empty() && viewer.may(Action::view_job_paths))
     text += " --stall-file=" + request.stall_file.str();
   return text.empty() ? text : text.substr(1);
+}
+
+std::string runs_used_text(const model::JobRequest& request, const model::Recovery& recovery) {
+  if (request.recovery_only_reports) return "These defaults of the site are only reported.";
+  std::string text;
+  if (request.retry_count != 0) text += fmt::format(" Retries used: {} of {}.", recovery.retries, request.retry_count);
+  if (request.continue_count != 0)
+    text += fmt::format(" Continuations used: {} of {}.", recovery.continuations, request.continue_count);
+  if (request.retry_count == 0 && request.stall_timeout_s != 0) text += " A stall ends the job.";
+  return text.substr(1);
 }
 
 void add_retry_status(Report& report, const Viewer& viewer, const model::Job& job) {
@@ -135,12 +149,12 @@ void add_retry_status(Report& report, const Viewer& viewer, const model::Job& jo
   const std::string options = retry_options_text(request, viewer);
   if (options.empty()) return;
   const model::Recovery recovery = job.recovery ? *job.recovery : model::Recovery();
-  std::string text = request.recovery_only_reports ? "These defaults of the site are only reported."
-                     : request.retry_count == 0
-                         ? "A stall ends the job."
-                         : fmt::format("Retries used: {} of {}.", recovery.retries, request.retry_count);
+  std::string text = runs_used_text(request, recovery);
   const std::string avoided = recovery.avoided_nodes;
   if (!job.state.ended() && !avoided.empty()) text += fmt::format(" The job avoids {}.", avoided);
+  if (model::keeps_nodes(job))
+    text += fmt::format(" It keeps its share of {} until {}, while it waits for a replacement of the failed one.",
+                        count_text(recovery.kept.shares.size(), "node"), local_time_text(recovery.kept.until));
   if (recovery.stalled_at && (job.state.running() || job.state.suspended())) {
     text += " The job has stalled. " + visible_evidence(viewer, recovery.evidence);
     if (state::is_ending_for_stall(job))
@@ -150,6 +164,8 @@ void add_retry_status(Report& report, const Viewer& viewer, const model::Job& jo
                                .set("options", options)
                                .set("used", recovery.retries)
                                .set("limit", request.retry_count)
+                               .set("continuations_used", recovery.continuations)
+                               .set("continuations_limit", request.continue_count)
                                .set("avoided_nodes", avoided)
                                .set("stalled_at", recovery.stalled_at)
                                .set("text", text));

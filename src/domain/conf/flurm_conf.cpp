@@ -116,6 +116,13 @@ Result<void> retry_rule(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+Result<void> keep_nodes_time(std::string_view value, FlurmConf& out) {
+  constexpr std::uint32_t kKeepMaxS = 24 * 3600;
+  FLURM_TRY(out.retry_rules.keep_nodes_s, parse_long_time_s(value));
+  if (out.retry_rules.keep_nodes_s > kKeepMaxS) return fail(Errc::einval, "'{}' is longer than a day", value);
+  return {};
+}
+
 Result<void> bad_nodes(std::string_view value, FlurmConf& out) {
   FLURM_TRY(out.recovery_policy.bad_nodes, parse_bad_nodes(value));
   out.backfill.avoids_failed_nodes = out.recovery_policy.bad_nodes.mode != PolicyMode::off;
@@ -256,6 +263,7 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "ShardPlacement", .custom = shard_placement}, {}, cluster},
       {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}, cluster_list},
       {{.name = "RetryMax", .custom = retry_rule<parse_retry_maximum, &RetryRules::maxima>}, {}, cluster_list},
+      {{.name = "RetryKeepNodesTime", .custom = keep_nodes_time}, {}, cluster},
       {{.name = "BadNodes", .custom = bad_nodes}, {}, cluster},
       {{.name = "NodeCheck", .custom = node_check}, {}, cluster},
       {{.name = "IdleGpus", .custom = idle_gpus}, {}, cluster_list},

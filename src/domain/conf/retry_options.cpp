@@ -8,6 +8,7 @@
 #include "conf/lines.hpp"
 #include "conf/values.hpp"
 #include "model/attempt.hpp"
+#include "model/task_set.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -16,10 +17,11 @@ constexpr std::uint16_t kRetryCountMax = 1000;
 constexpr std::size_t kDirectiveBytesMax = 8192, kStallFileBytesMax = 4096;
 constexpr std::string_view kDirectiveBlanks = " \t\r";
 
-Result<void> set_retry_count(std::string_view value, RetryOptions& out) {
+template <std::optional<std::uint16_t> RetryOptions::* field>
+Result<void> set_run_count(std::string_view value, RetryOptions& out) {
   if (value.size() > 1 && value.starts_with('0')) return fail(Errc::einval, "'{}' has a leading zero", value);
   FLURM_TRY(const auto count, parse_number(value, 0, kRetryCountMax));
-  out.count = static_cast<std::uint16_t>(count);
+  out.*field = static_cast<std::uint16_t>(count);
   return {};
 }
 
@@ -44,6 +46,25 @@ Result<void> set_retry_factor(std::string_view value, RetryOptions& out) {
   return {};
 }
 
+Result<void> set_retry_exit(std::string_view value, RetryOptions& out) {
+  constexpr std::uint32_t kExitCodeMax = 255;
+  const bool is_plain = value.find_first_not_of("0123456789,-") == value.npos;
+  const auto codes = model::TaskSet::parse(value, kExitCodeMax);
+  if (!is_plain || !codes || codes->empty() || codes->contains(0))
+    return fail(Errc::einval, "'{}' is not allowed; allowed: exit codes from 1 to 255, such as 75,130-143", value);
+  out.exit_codes = value;
+  return {};
+}
+
+Result<void> set_retry_delay(std::string_view value, RetryOptions& out) {
+  constexpr std::uint32_t kDelayMaxS = 7 * 24 * 3600;
+  if (value != "0" && value.find_first_not_of("0123456789") == value.npos)
+    return fail(Errc::einval, "'{0}' has no unit; write 0:{0} for seconds, or {0}:00 for minutes", value);
+  FLURM_TRY(out.delay_s, parse_time_s(value));
+  if (out.delay_s > kDelayMaxS) return fail(Errc::einval, "'{}' is longer than 7 days", value);
+  return {};
+}
+
 Result<void> set_stall_timeout(std::string_view value, RetryOptions& out) {
   FLURM_TRY(const std::uint32_t seconds, parse_time_s(value));
   out.stall_timeout_s = seconds == kInfinite32 ? 0 : seconds;
@@ -53,6 +74,11 @@ Result<void> set_stall_timeout(std::string_view value, RetryOptions& out) {
 Result<void> set_stall_file(std::string_view value, RetryOptions& out) {
   if (value.size() > kStallFileBytesMax || value.contains('\0'))
     return fail(Errc::einval, "not a path of at most {} bytes", kStallFileBytesMax);
+  if (value.starts_with('~') || value.contains('$'))
+    return fail(Errc::einval,
+                "variables and ~ are not expanded in '{}'; write the whole path, one that is relative to the working "
+                "directory, or patterns such as %u and %j",
+                value);
   out.stall_file = value;
   return {};
 }
@@ -62,13 +88,26 @@ struct RetryOption {
   Result<void> (*set)(std::string_view value, RetryOptions& out);
 };
 constexpr auto kRetryOptions = std::to_array<RetryOption>({
-    {"--retry", "FLURM_RETRY", set_retry_count},
+    {"--retry", "FLURM_RETRY", set_run_count<&RetryOptions::count>},
     {"--retry-on", "FLURM_RETRY_ON", set_retry_on},
+    {"--retry-exit", "FLURM_RETRY_EXIT", set_retry_exit},
+    {"--retry-delay", "FLURM_RETRY_DELAY", set_retry_delay},
     {"--retry-mem", "FLURM_RETRY_MEM", set_retry_factor<&RetryOptions::memory_percent>},
     {"--retry-time", "FLURM_RETRY_TIME", set_retry_factor<&RetryOptions::time_percent>},
+    {"--continue", "FLURM_CONTINUE", set_run_count<&RetryOptions::continuations>},
     {"--stall-timeout", "FLURM_STALL_TIMEOUT", set_stall_timeout},
     {"--stall-file", "FLURM_STALL_FILE", set_stall_file},
 });
+
+std::string known_names(std::string_view RetryOption::* name) {
+  std::string list;
+  for (const RetryOption& each : kRetryOptions) list += (list.empty() ? "" : ", ") + std::string(each.*name);
+  return list;
+}
+
+bool mentions_option(std::string_view text) {
+  return text.contains("--retry") || text.contains("--stall") || text.contains("--continue");
+}
 
 /// For a message that goes to a terminal and to the log.
 std::unexpected<Error> option_error(std::string_view where, std::string_view why) {
@@ -107,8 +146,7 @@ Result<void> read_retry_words(const std::vector<std::string>& words, RetryOption
     const auto* option = std::ranges::find(kRetryOptions, name, &RetryOption::name);
     if (option == kRetryOptions.end())
       return option_error(fmt::format("'{}'", name),
-                          "unknown option; the options are --retry, --retry-on, --retry-mem, --retry-time, "
-                          "--stall-timeout and --stall-file");
+                          "unknown option; the options are " + known_names(&RetryOption::name));
     const bool takes_next = name == word && i + 1 < words.size() && !words[i + 1].starts_with("--");
     const std::string_view value = takes_next ? words[++i] : word.substr(std::min(name.size() + 1, word.size()));
     if (value.empty()) return option_error(name, "needs a value");
@@ -125,8 +163,7 @@ Result<void> read_retry_line(std::string_view line, RetryOptions& out) {
     FLURM_TRY(const auto words, split_directive(rest, true));
     return read_retry_words(words, out);
   }
-  if (rest.contains("--retry") || rest.contains("--stall"))
-    return fail(Errc::einval, "the line must start with #FLURM and a space");
+  if (mentions_option(rest)) return fail(Errc::einval, "the line must start with #FLURM and a space");
   return {};
 }
 
@@ -172,7 +209,7 @@ class ScriptBody {
 /// A line that looks like a directive, but would not be read as one.
 Result<void> check_not_hidden(std::string_view line, bool is_in_header) {
   const std::size_t at = line.find("#FLURM");
-  if (at == line.npos || (!line.substr(at).contains("--retry") && !line.substr(at).contains("--stall"))) return {};
+  if (at == line.npos || !mentions_option(line.substr(at))) return {};
   const std::string_view before = line.substr(0, at);
   if (before.contains('\r')) return fail(Errc::einval, "the lines end with CR; save the script with LF line ends");
   const auto is_visible = [](unsigned char each) { return each > ' ' && each < 0x80; };
@@ -218,13 +255,16 @@ void RetryOptions::complete_with(const RetryOptions& other) {
   if (!time_percent) time_percent = other.time_percent;
   if (!stall_timeout_s) stall_timeout_s = other.stall_timeout_s;
   if (!stall_file) stall_file = other.stall_file;
+  if (!exit_codes) exit_codes = other.exit_codes;
+  if (!delay_s) delay_s = other.delay_s;
+  if (!continuations) continuations = other.continuations;
 }
 
 Result<std::vector<std::string>> directive_words(std::string_view text) { return split_directive(text, false); }
 
 Result<RetryOptions> read_retry_directives(std::string_view script) {
   RetryOptions options;
-  if (!script.contains("--retry") && !script.contains("--stall") && !script.contains("#FLURM")) return options;
+  if (!mentions_option(script) && !script.contains("#FLURM")) return options;
   ScriptBody body;
   for (std::size_t number = 1; !script.empty(); ++number) {
     std::string_view line = script.substr(0, script.find('\n'));
@@ -240,15 +280,21 @@ Result<RetryOptions> read_retry_directives(std::string_view script) {
   return options;
 }
 
+Result<RetryOptions> read_retry_arguments(const std::vector<std::string>& words) {
+  RetryOptions options;
+  FLURM_TRY_VOID(read_retry_words(words, options));
+  return options;
+}
+
 Result<void> read_retry_variable(std::string_view variable, RetryOptions& options) {
   if (!variable.starts_with("FLURM_")) return {};
   const std::string_view name = variable.substr(0, variable.find('='));
   const auto* option = std::ranges::find(kRetryOptions, name, &RetryOption::variable);
-  if (name == "FLURM_RETRY_DEFAULT" || name == "FLURM_RETRY_MAX") return {};  // of flurm.conf
-  if (option == kRetryOptions.end() && (name.starts_with("FLURM_RETRY") || name.starts_with("FLURM_STALL")))
-    return option_error(name,
-                        "unknown variable; the variables are FLURM_RETRY, FLURM_RETRY_ON, FLURM_RETRY_MEM, "
-                        "FLURM_RETRY_TIME, FLURM_STALL_TIMEOUT and FLURM_STALL_FILE");
+  if (name == "FLURM_RETRY_DEFAULT" || name == "FLURM_RETRY_MAX" || name == "FLURM_RETRY_KEEP_NODES_TIME")
+    return {};  // of flurm.conf
+  if (option == kRetryOptions.end() &&
+      (name.starts_with("FLURM_RETRY") || name.starts_with("FLURM_STALL") || name.starts_with("FLURM_CONTINU")))
+    return option_error(name, "unknown variable; the variables are " + known_names(&RetryOption::variable));
   if (option == kRetryOptions.end() || variable.size() <= name.size() + 1) return {};
   if (const auto set = option->set(variable.substr(name.size() + 1), options); !set)
     return option_error(name, set.error().text);
@@ -258,13 +304,16 @@ Result<void> read_retry_variable(std::string_view variable, RetryOptions& option
 Result<RetryRule> parse_retry_default(std::string_view text) {
   FLURM_TRY(RetryRule rule, parse_retry_rule(text));
   if (rule.options.empty() && rule.mode != RetryRule::Mode::off) return fail(Errc::einval, "the line has no option");
+  // A job that does not write checkpoints would start from the beginning each time.
+  if (rule.options.continuations) return fail(Errc::einval, "only a job can set --continue");
   return rule;
 }
 
 Result<RetryRule> parse_retry_maximum(std::string_view text) {
   FLURM_TRY(RetryRule rule, parse_retry_rule(text));
-  if (rule.options.stall_timeout_s || rule.options.on || rule.options.empty())
-    return fail(Errc::einval, "allowed: maxima of --retry, --retry-mem and --retry-time");
+  if (rule.options.stall_timeout_s || rule.options.on || rule.options.exit_codes || rule.options.delay_s ||
+      rule.options.empty())
+    return fail(Errc::einval, "allowed: maxima of --retry, --retry-mem, --retry-time and --continue");
   return rule;
 }
 

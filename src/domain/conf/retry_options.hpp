@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "model/attempt.hpp"
 
 namespace flurm::conf {
 
@@ -16,6 +17,9 @@ struct RetryOptions {
   std::optional<std::uint16_t> memory_percent, time_percent;
   std::optional<std::uint32_t> stall_timeout_s;
   std::optional<std::string> stall_file;
+  std::optional<std::string> exit_codes;  ///< as the text of a model::TaskSet
+  std::optional<std::uint32_t> delay_s;
+  std::optional<std::uint16_t> continuations;
   bool operator==(const RetryOptions&) const = default;
 
   bool empty() const { return *this == RetryOptions(); }
@@ -25,6 +29,9 @@ struct RetryOptions {
 
 /// Reads the #FLURM lines before the script's first command. Errors: einval, with the line and what is wrong.
 Result<RetryOptions> read_retry_directives(std::string_view script);
+
+/// The words of `flurm update`, such as "--retry=2". Errors: einval.
+Result<RetryOptions> read_retry_arguments(const std::vector<std::string>& words);
 
 /// Sets an option if `variable` is "NAME=value" with one of their names, such as FLURM_RETRY_ON. Errors: einval.
 Result<void> read_retry_variable(std::string_view variable, RetryOptions& options);
@@ -40,6 +47,7 @@ struct RetryRule {
 
 struct RetryRules {
   std::vector<RetryRule> defaults, maxima;
+  std::uint32_t keep_nodes_s = model::KeptNodes::kDefaultS;  ///< RetryKeepNodesTime
   bool operator==(const RetryRules&) const = default;
 };
 

@@ -35,6 +35,7 @@ void fields(codec::Archive& ar, Attempt& a) {
   ar("decision", a.decision);
   ar("preempted_by", a.preempted_by, codec::since(kSafeDefaults));
   ar("suspended_s", a.suspended_s, codec::since(kSafeDefaults));
+  ar("gpus", a.gpus, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, IdleGpus& idle) {
@@ -49,6 +50,12 @@ void fields(codec::Archive& ar, IdleGpus& idle) {
   ar("counted_until", idle.counted_until);
 }
 
+void fields(codec::Archive& ar, KeptNodes& kept) {
+  ar("until", kept.until);
+  ar("shares", kept.shares);
+  ar("are_whole", kept.are_whole);
+}
+
 void fields(codec::Archive& ar, Recovery& r) {
   ar("retries", r.retries);
   ar("avoided_nodes", r.avoided_nodes);
@@ -60,6 +67,8 @@ void fields(codec::Archive& ar, Recovery& r) {
   ar("idle_gpus", r.idle_gpus, codec::since(21));
   ar("was_signaled", r.was_signaled, codec::since(kSafeDefaults));
   ar("preempted_by", r.preempted_by, codec::since(kSafeDefaults));
+  ar("continuations", r.continuations, codec::since(kSafeDefaults));
+  ar("kept", r.kept, codec::since(kSafeDefaults));
 }
 
 }  // namespace flurm::model

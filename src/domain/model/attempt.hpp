@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/types.hpp"
 #include "model/job_state.hpp"
+#include "model/node_share.hpp"
 
 namespace flurm::codec {
 class Archive;
@@ -55,6 +57,7 @@ struct Attempt {
   std::string decision;          ///< on a retry; empty if the job had no retries for this outcome
   JobId preempted_by;            ///< 0: it was not preempted, or the job is not known
   std::int64_t suspended_s = 0;  ///< between `start` and `end`
+  std::string gpus{};            ///< the devices that it had; empty: none, or they are not known
 
   /// As sacct's Elapsed.
   std::int64_t run_s() const { return end - start - suspended_s; }
@@ -76,10 +79,21 @@ struct IdleGpus {
   }
 };
 
+/// What a job keeps of its last run after a node has failed, while it waits for a replacement.
+struct KeptNodes {
+  static constexpr std::uint32_t kDefaultS = 300;
+  TimeS until;  ///< 0: it keeps nothing
+  std::vector<NodeShare> shares;
+  bool are_whole = false;
+  bool operator==(const KeptNodes&) const = default;
+};
+
 /// Only jobs that have stalled, left GPUs idle, got a signal, were preempted or were considered for a retry have this.
 struct Recovery {
-  std::uint16_t retries = 0;  ///< that it has used
-  std::string avoided_nodes;  ///< that have failed it; before format 22, they are also in JobRequest::exc_nodes
+  std::uint16_t retries = 0;        ///< that it has used
+  std::string avoided_nodes;        ///< that have failed it; before format 22, they are also in JobRequest::exc_nodes
+  std::uint16_t continuations = 0;  ///< of --continue, that it has used
+  KeptNodes kept{};
 
   // Of the present run.
   TimeS stalled_at;
@@ -96,6 +110,7 @@ struct Recovery {
 
 void fields(codec::Archive& ar, Attempt& attempt);
 void fields(codec::Archive& ar, IdleGpus& idle);
+void fields(codec::Archive& ar, KeptNodes& kept);
 void fields(codec::Archive& ar, Recovery& recovery);
 
 }  // namespace flurm::model

@@ -19,6 +19,7 @@
 #include "model/federated.hpp"
 #include "model/gres.hpp"
 #include "model/job_state.hpp"
+#include "model/node_share.hpp"
 #include "model/step_usage.hpp"
 #include "model/task_set.hpp"
 
@@ -27,9 +28,6 @@ class Archive;
 }
 
 namespace flurm::model {
-
-/// A new node gets the lowest number that is free. That of a removed node is free once nothing refers to it.
-using NodeId = std::uint32_t;
 
 using flurm::kMemoryPerCpu;
 
@@ -113,18 +111,6 @@ struct HetPart {
   JobId leader() const { return components.front(); }
   bool operator==(const HetPart&) const = default;
 };
-
-/// What one node gives to a job.
-struct NodeShare {
-  NodeId node = 0;
-  std::uint16_t cpus = 0;                // as the job's CPU count sees them
-  std::uint64_t memory_mib = 0;
-  std::vector<std::uint64_t> cores;      // bit mask over the node's cores, lowest first
-  std::vector<GresShare> gres;           // by kind, then type
-  bool operator==(const NodeShare&) const = default;
-};
-
-std::uint64_t gpu_count(const NodeShare& share);
 
 /// The IMEX channel of one segment of a job.
 struct SegmentChannel {
@@ -292,7 +278,6 @@ void fields(codec::Archive& ar, JobRequest& request);
 void fields(codec::Archive& ar, Dependency& dependency);
 void fields(codec::Archive& ar, ArrayPart& part);
 void fields(codec::Archive& ar, HetPart& part);
-void fields(codec::Archive& ar, NodeShare& share);
 void fields(codec::Archive& ar, Allocation& allocation);
 /// With `payload` and `request` inside.
 void fields(codec::Archive& ar, Job& job);
@@ -301,6 +286,9 @@ void progress_fields(codec::Archive& ar, Job& job);
 
 /// Pending, and neither held nor waiting for a dependency.
 inline bool is_released(const Job& job) { return job.state.pending() && job.priority != 0 && job.dependencies.empty(); }
+
+/// It waits for a replacement of a failed node, and other jobs cannot have what is left of its last run.
+inline bool keeps_nodes(const Job& job) { return job.recovery && job.recovery->kept.until && is_released(job); }
 
 /// "12", "12_3", or "12_[4-9]" for the pending tasks of an array.
 std::string record_name(const Job& job);

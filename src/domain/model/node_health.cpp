@@ -19,7 +19,8 @@ JobId array_id_of(const Job& job) { return job.array ? job.array->array_job : Jo
 
 TimeS retry_paused_until(const Job& job) {
   if (!job.recovery || job.recovery->avoided_nodes.empty()) return {};
-  return std::max(job.eligible_time, job.submit_time) + avoidance_pause_s(job.recovery->retries - 1U);
+  return std::max(job.eligible_time, job.submit_time) +
+         avoidance_pause_s(std::max<std::uint32_t>(job.recovery->retries, 1) - 1);
 }
 
 void fields(codec::Archive& ar, NodeHealth::Evidence& evidence) {

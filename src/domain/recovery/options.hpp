@@ -24,6 +24,12 @@ Result<conf::RetryOptions> options_of(const model::JobPayload& payload);
 Result<std::string> apply_options(const conf::RetryOptions& own, const conf::RetryRules& rules, Scope scope,
                                   bool may_requeue, model::JobRequest& request);
 
+/// Replaces those options of the request that are set in `options`.
+void change_options(const conf::RetryOptions& options, model::JobRequest& request);
+/// Whether a job that has been submitted may get these. Returns a warning, or an empty string. Errors: einval.
+Result<std::string> check_change(const conf::RetryOptions& options, const conf::RetryRules& rules, Scope scope,
+                                 model::JobRequest request);
+
 /// Lowers the request to the maxima that are enforced. The job may have moved since its submission.
 void limit_to_maxima(const conf::RetryRules& rules, Scope scope, model::JobRequest& request);
 

@@ -332,6 +332,21 @@ void fields(codec::Archive& ar, RetryChecked& c) {
   ar("avoided_nodes", c.avoided_nodes);
   ar("pause_s", c.pause_s, codec::since(model::kSafeDefaults));
   ar("holds", c.holds, codec::since(model::kSafeDefaults));
+  ar("continues", c.continues, codec::since(model::kSafeDefaults));
+  ar("keep_nodes_s", c.keep_nodes_s, codec::since(model::kSafeDefaults));
+}
+
+void fields(codec::Archive& ar, SetRetryOptions& c) {
+  ar("targets", c.targets);
+  maybe(ar, "retry", c.options.count);
+  maybe(ar, "retry_on", c.options.on);
+  maybe(ar, "memory_percent", c.options.memory_percent);
+  maybe(ar, "time_percent", c.options.time_percent);
+  maybe(ar, "stall_timeout_s", c.options.stall_timeout_s);
+  maybe(ar, "stall_file", c.options.stall_file);
+  maybe(ar, "exit_codes", c.options.exit_codes);
+  maybe(ar, "delay_s", c.options.delay_s);
+  maybe(ar, "continuations", c.options.continuations);
 }
 
 void fields(codec::Archive& ar, JobStalled& c) {

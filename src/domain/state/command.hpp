@@ -12,6 +12,7 @@
 
 #include "acct/books.hpp"
 #include "base/types.hpp"
+#include "conf/retry_options.hpp"
 #include "federation/federation.hpp"
 #include "model/job.hpp"
 #include "model/job_attributes.hpp"
@@ -26,6 +27,8 @@
 #include "state/cluster/config_history.hpp"
 #include "state/cluster/lineage.hpp"
 #include "state/cluster/migration.hpp"
+#include "state/jobs/rerun.hpp"
+#include "state/nodes/gpu_service.hpp"
 #include "state/session.hpp"
 #include "state/cluster/sign_ins.hpp"
 
@@ -608,6 +611,14 @@ struct RetryChecked {
   std::string avoided_nodes;         // replaces model::Recovery::avoided_nodes
   std::uint32_t pause_s = 0;         // before the retry can start
   bool holds = false;                // its prolog or epilog has failed on two nodes
+  bool continues = false;            // it uses a continuation instead of a retry
+  std::uint32_t keep_nodes_s = 0;    // for which it keeps its sound nodes
+};
+
+/// flurm update: the options that are set replace those of the jobs that have not ended.
+struct SetRetryOptions {
+  std::vector<Target> targets;
+  conf::RetryOptions options;
 };
 
 /// A run has made no progress for its stall timeout. The job gets its --signal, and ends if the time for that is over.
@@ -654,7 +665,8 @@ using CommandKinds =
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
                  RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled, ActOnNodes, IdleGpusJudged,
-                 BeginTerm, ContradictState, AcceptState, SetDatabase, SetBarredUsers, ChangeConfigFiles>;
+                 BeginTerm, ContradictState, AcceptState, SetDatabase, SetBarredUsers, ChangeConfigFiles,
+                 SetRetryOptions, RerunJobs, UpdateGpus, RequestNodeCheck>;
 
 namespace detail {
 

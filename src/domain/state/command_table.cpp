@@ -93,6 +93,10 @@ constexpr std::array kCommandTable = {
     declare<SetDatabase>("SetDatabase", model::kSafeDefaults),
     declare<SetBarredUsers>("SetBarredUsers", model::kSafeDefaults),
     declare<ChangeConfigFiles>("ChangeConfigFiles", model::kSafeDefaults),
+    declare<SetRetryOptions>("SetRetryOptions", model::kSafeDefaults),
+    declare<RerunJobs>("RerunJobs", model::kSafeDefaults),
+    declare<UpdateGpus>("UpdateGpus", model::kSafeDefaults),
+    declare<RequestNodeCheck>("RequestNodeCheck", model::kSafeDefaults),
 };
 
 consteval bool declares_every_command() {

@@ -88,6 +88,10 @@ constexpr std::string_view kGoldenCommands = R"(
 75 SetDatabase 22
 76 SetBarredUsers 22
 77 ChangeConfigFiles 22
+78 SetRetryOptions 22
+79 RerunJobs 22
+80 UpdateGpus 22
+81 RequestNodeCheck 22
 )";
 
 constexpr std::size_t kReleasedCommands = 71;  // of 0.4.0

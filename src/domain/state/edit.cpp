@@ -7,6 +7,7 @@
 #include "base/sluid.hpp"
 #include "model/client_rules.hpp"
 #include "model/job_size.hpp"
+#include "recovery/retry.hpp"
 #include "state/accounting/accounting.hpp"
 #include "state/jobs/accrual.hpp"
 #include "state/jobs/burst_buffers.hpp"
@@ -135,6 +136,7 @@ void put_job(ClusterState& state, Job job) {
   if (state.follows(Rule::resumes_on_cleaned_nodes) && old && old->completing_nodes.size() != job.completing_nodes.size())
     state.turns_stale = true;
   if (!job.state.suspended()) job.waits_turn = false;
+  if (job.recovery && !job.state.pending()) job.recovery->kept = {};
   if (old && loses_age(state, *old, job)) job.accrue_time = {};
   if (job.state.pending() && job.eligible_time && !job.accrue_time) job.accrue_time = accrues_from(state, job);
   state.tasks_without_record += job.pending_count();
@@ -347,8 +349,9 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   job.next_step = 0;
   job.used = {};
   job.outcome = model::Outcome::none;
-  if (job.request->retry_count != 0) job.cancelled_by = kNoVal32;
-  if (job.recovery) job.recovery = model::Recovery{job.recovery->retries, job.recovery->avoided_nodes};
+  if (may_run_again(*job.request)) job.cancelled_by = kNoVal32;
+  if (job.recovery)
+    job.recovery = model::Recovery{job.recovery->retries, job.recovery->avoided_nodes, job.recovery->continuations};
   job.started_by = model::StartedBy::unknown;
   job.start_time = job.end_time = job.suspend_time = job.resize_time = job.time_limit_signaled = job.preempt_time = {};
   job.suspended_s = job.ran_before_suspend_s = 0;
@@ -573,6 +576,8 @@ void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status, TimeS
     end_running(state, id, JobBase::failed, JobReason::inactive_limit, Effect::End::completed, 0, ended_at);
   } else if (out_of_memory) {
     end_running(state, id, JobBase::oom, JobReason::out_of_memory, Effect::End::completed, 0, ended_at);
+  } else if (recovery::is_checkpointing(*state.job(id), ended_at ? ended_at : state.now)) {
+    end_running(state, id, JobBase::timeout, JobReason::time_limit, Effect::End::completed, 0, ended_at);
   } else if ((wait_status & 0x7f) != 0) {  // by a signal; what is not exit(2) is a failed launch to Slurm
     end_running(state, id, JobBase::failed, JobReason::launch_failed, Effect::End::completed, 0, ended_at);
   } else if (wait_status != 0) {

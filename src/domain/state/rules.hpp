@@ -289,6 +289,14 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   keeps_reason_while_off = 22,
   /// An update that changes a job's reason drops the description of the old one.
   clears_old_descriptions = 22,
+  /// A job's own requeue after the signal for a stall uses a retry.
+  counts_own_requeues = 22,
+  /// After a node failure, a job that is retried keeps its other nodes for a while.
+  keeps_sound_nodes = 22,
+  /// Attempts record their GPUs, and each GPU has its own evidence.
+  judges_gpus = 22,
+  /// The output, accounting and mail name the cause of an end or a retry.
+  names_causes = 22,
 };
 
 constexpr std::uint16_t first_format(Rule rule) { return std::to_underlying(rule); }

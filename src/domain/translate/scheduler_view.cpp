@@ -20,7 +20,8 @@ sched::View scheduler_view(const state::ClusterState& state) {
                    .license_deficits = state.license_deficits,
                    .run_history = state.run_history,
                    .user_failures = state.user_failures,
-                   .barred_users = state.barred_users};
+                   .barred_users = state.barred_users,
+                   .keeping = state.keeping};
   view.settings.licenses = state.licenses();
   return view;
 }

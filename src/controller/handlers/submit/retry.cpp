@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "acct/preemption.hpp"
 #include "admission/job_update.hpp"
 #include "admission/validate_update.hpp"
 #include "base/hostlist.hpp"
@@ -25,6 +26,12 @@ std::string qos_names(const state::ClusterState& state, const model::JobRequest&
   return qos ? qos->name : "";
 }
 
+constexpr std::string_view kNotSupported = "retries and stall timeouts are not supported";
+
+bool asks_for_recovery(const conf::RetryOptions& options) {
+  return options.count > 0 || options.continuations > 0 || options.stall_timeout_s > 0U;
+}
+
 /// Empty if the job can have retries and a stall timeout.
 std::string why_unrecoverable(const state::ClusterState& state, JobKind kind) {
   if (state.federation.self != 0) return "in a federation";
@@ -41,24 +48,6 @@ bool may_run_on_slurmd(const state::ClusterState& state, std::string_view partit
     const model::Partition* partition = state.partition(name);
     return partition && std::ranges::any_of(partition->nodes, has_slurmd);
   });
-}
-
-/// The job as it would be pending.
-model::Job as_requeued(model::Job job) {
-  job.state = {};
-  job.allocation.reset();
-  job.partition = state::listed_partitions(job);
-  return job;
-}
-
-/// A retry is new work, so that a drain empties what it closes. Empty if the job could be submitted.
-std::string why_closed(const state::ClusterState& state, const model::Job& job) {
-  if (state.drain.on) return "job submission is disabled";
-  const auto accepts_jobs = [&](std::string_view name) {
-    const model::Partition* partition = state.partition(name);
-    return partition && (partition->state_up & partition_state::submit) != 0;
-  };
-  return std::ranges::any_of(split_names(job.partition), accepts_jobs) ? "" : "its partition accepts no new jobs";
 }
 
 /// Whether the idle cluster could run the job with this request.
@@ -95,7 +84,42 @@ std::string nodes_to_avoid(Controller& c, const state::ClusterState& state, cons
   return "";
 }
 
-/// `request` becomes the larger one. Errors: why it is rejected; eagain.
+/// Whether the job would be requeued after this run without any #FLURM option.
+bool is_requeued_anyway(const state::ClusterState& state, const model::Job& job, model::Outcome outcome) {
+  if (!job.requeue_allowed) return false;
+  if (outcome != model::Outcome::preempted) return outcome == model::Outcome::node || outcome == model::Outcome::launch;
+  const model::Partition* partition = state.partition(job.partition);
+  return partition &&
+         acct::preempt_mode_of(state.settings.preempt, *state.books, job, *partition) == model::preempt_mode::requeue;
+}
+
+/// Whether a failed prolog or epilog has drained one of the nodes at that time or later.
+bool script_drained_one(const state::ClusterState& state, const std::string& nodes, TimeS since) {
+  return std::ranges::any_of(expand_hosts(nodes).value_or(std::vector<std::string>()), [&](const std::string& name) {
+    const model::Node* node = state.node(name);
+    return node && node->reason_time >= since &&
+           (node->reason.starts_with(state::kPrologError) || node->reason == state::kEpilogError);
+  });
+}
+
+}  // namespace
+
+model::Job as_requeued(model::Job job) {
+  job.state = {};
+  job.allocation.reset();
+  job.partition = state::listed_partitions(job);
+  return job;
+}
+
+std::string why_closed(const state::ClusterState& state, const model::Job& job) {
+  if (state.drain.on) return "job submission is disabled";
+  const auto accepts_jobs = [&](std::string_view name) {
+    const model::Partition* partition = state.partition(name);
+    return partition && (partition->state_up & partition_state::submit) != 0;
+  };
+  return std::ranges::any_of(split_names(job.partition), accepts_jobs) ? "" : "its partition accepts no new jobs";
+}
+
 io::Task<Result<state::UpdateJobs>> checked_growth(Controller& c, const model::Job& job, const recovery::Growth& growth,
                                                    model::JobRequest& request) {
   const std::uint32_t uid = request.user_id;
@@ -130,25 +154,17 @@ io::Task<Result<state::UpdateJobs>> checked_growth(Controller& c, const model::J
   co_return update;
 }
 
-/// Whether a failed prolog or epilog has drained one of the nodes at that time or later.
-bool script_drained_one(const state::ClusterState& state, const std::string& nodes, TimeS since) {
-  return std::ranges::any_of(expand_hosts(nodes).value_or(std::vector<std::string>()), [&](const std::string& name) {
-    const model::Node* node = state.node(name);
-    return node && node->reason_time >= since &&
-           (node->reason.starts_with(state::kPrologError) || node->reason == state::kEpilogError);
-  });
-}
-
-}  // namespace
-
 Result<std::string> add_retry_options(const Controller& c, state::SubmitJob& command, JobKind kind) {
   FLURM_TRY(const conf::RetryOptions own, recovery::options_of(command.payload));
   if (own.empty() && c.retry_rules.defaults.empty()) return "";
   const auto state = c.replica.snapshot();
   if (const std::string why = why_unrecoverable(*state, kind); !why.empty()) {
-    if (own.count.value_or(0) == 0 && own.stall_timeout_s.value_or(0) == 0) return "";
-    return fail(Errc::einval, "#FLURM: retries and stall timeouts are not supported {}", why);
+    if (!asks_for_recovery(own)) return "";
+    return fail(Errc::einval, "#FLURM: {} {}", kNotSupported, why);
   }
+  if ((own.continuations > 0 || own.exit_codes || own.delay_s > 0U) &&
+      !state->follows(state::Rule::counts_own_requeues))
+    return fail(Errc::einval, "#FLURM: --continue, --retry-exit and --retry-delay need all controllers to be upgraded");
   model::JobRequest& request = command.request;
   model::JobRequest charged = request;
   const auto charged_to = state::find_charged_to(*state, charged, command.partitions);
@@ -161,6 +177,18 @@ Result<std::string> add_retry_options(const Controller& c, state::SubmitJob& com
   return warning->empty() ? "" : "#FLURM: " + *warning;
 }
 
+Result<std::string> check_retry_options(const Controller& c, const state::ClusterState& state, const model::Job& job,
+                                        const conf::RetryOptions& options) {
+  if (!job.request->batch) return fail(Errc::einval, "{} for srun and salloc", kNotSupported);
+  const JobKind kind{.is_heterogeneous = static_cast<bool>(job.het),
+                     .has_burst_buffer = job.buffer != nullptr,
+                     .is_cron = job.cron != nullptr};
+  if (const std::string why = why_unrecoverable(state, kind); !why.empty())
+    return fail(Errc::einval, "{} {}", kNotSupported, why);
+  const std::string partitions = state::listed_partitions(job), qos = qos_names(state, *job.request, job.qos);
+  return recovery::check_change(options, c.retry_rules, {partitions, qos}, *job.request);
+}
+
 io::Task<Result<state::RetryChecked>> check_retry(Controller& c, std::shared_ptr<const model::Job> failed) {
   constexpr std::size_t kRefusalBytesMax = 500;
   const model::Outcome outcome = recovery::final_outcome(*failed);
@@ -171,12 +199,15 @@ io::Task<Result<state::RetryChecked>> check_retry(Controller& c, std::shared_ptr
   job.request = std::make_shared<const model::JobRequest>(request);
   state::RetryChecked result;
   const auto growth = recovery::growth_of(job, outcome);
-  // Without --retry, such a job would have been requeued.
-  const bool is_requeued =
-      job.requeue_allowed && (outcome == model::Outcome::node || outcome == model::Outcome::launch);
-  if (!is_requeued && !recovery::wants_retry(job, outcome)) {
-    result.refusal = fmt::format("the site's maximum is --retry={}", request.retry_count);
-  } else if (const std::string closed = why_closed(*c.replica.snapshot(), job); !is_requeued && !closed.empty()) {
+  const bool is_requeued = is_requeued_anyway(*c.replica.snapshot(), *failed, outcome);
+  const bool is_within_maxima = recovery::wants_retry(job, outcome);
+  result.continues =
+      recovery::next_allowance(is_within_maxima ? job : *failed, outcome) == recovery::Allowance::continuation;
+  if (!is_requeued && !is_within_maxima) {
+    result.refusal = result.continues ? fmt::format("the site's maximum is --continue={}", request.continue_count)
+                                      : fmt::format("the site's maximum is --retry={}", request.retry_count);
+  } else if (const std::string closed = why_closed(*c.replica.snapshot(), job);
+             !is_requeued && !result.continues && !closed.empty()) {
     result.refusal = closed;
   } else if (!growth) {
     result.refusal = growth.error().text;
@@ -193,9 +224,11 @@ io::Task<Result<state::RetryChecked>> check_retry(Controller& c, std::shared_ptr
     }
   }
   if (!result.refusal.empty()) co_return result;
+  if (result.continues && outcome != model::Outcome::node) co_return result;
   const auto state = c.replica.snapshot();
   result.avoided_nodes = nodes_to_avoid(c, *state, job, std::move(request), recovery::suspect_node(*failed, outcome));
   result.pause_s = recovery::pause_before_retry(*failed, outcome);
+  result.keep_nodes_s = result.pause_s < c.retry_rules.keep_nodes_s ? c.retry_rules.keep_nodes_s : 0;
   // A job that is the cause would drain a node with each retry. A prolog's drain is reported after the run's end.
   const std::vector<const model::Attempt*> earlier = state->attempts.of_job(job.id);
   result.holds =

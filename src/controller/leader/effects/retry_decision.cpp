@@ -24,6 +24,7 @@ io::Task<> RetryDecision::run() {
              {"restart_count", effect_.restart_count},
              {"cause", model::outcome_name(recovery::final_outcome(*job))},
              {"retried", reply->code == Errc::success},
+             {"continued", checked->continues},
              {"options", checked->options},
              {"avoided_nodes", checked->avoided_nodes},
              {"text", reply->text}});

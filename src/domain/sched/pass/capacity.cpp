@@ -4,13 +4,15 @@
 #include <algorithm>
 
 #include "acct/preemption.hpp"
+#include "sched/pass/kept_nodes.hpp"
 #include "sched/timeline/reserve.hpp"
 
 namespace flurm::sched {
 namespace {
 
 /// Adds a reservation for the nodes that each one with REPLACE or REPLACE_DOWN is about to get. The leader
-/// exchanges nodes only every few seconds, and on a busy cluster jobs would always be first.
+/// exchanges nodes only every few seconds, and on a busy cluster jobs would always be first. Those for the nodes that
+/// jobs keep follow.
 Reservable with_replacements(const View& view, const Inventory& inventory, TimeS now) {
   auto all = inventory.reservations();
   for (const auto& each : inventory.reservations()) {
@@ -22,6 +24,7 @@ Reservable with_replacements(const View& view, const Inventory& inventory, TimeS
     std::erase_if(coming->nodes, [&](const model::ReservedNode& node) { return each->find(node.node) != nullptr; });
     if (!coming->nodes.empty()) all.push_back(std::move(coming));
   }
+  reserve_kept_nodes(view, now, all);
   return all;
 }
 

@@ -309,6 +309,7 @@ class Examination {
     if (in_reservation(entry) && reservations_.nodes(entry.reservation).any())
       wanted &= reservations_.nodes(entry.reservation);
     if (access.key != 0) name_reservations(entry, wanted);
+    if (access.key != 0) name_kept_nodes(wanted);
     // A large cluster always has nodes out of service: they are named only if the job cannot do without them.
     if (fits_when_empty(shape, wanted & usable_)) wanted &= usable_;
     if (Bitmap away = wanted; away.and_not(usable_).any())
@@ -349,6 +350,18 @@ class Examination {
     }
     if (of_others.empty() || !fits_when_empty(parts_.shapes.of(entry), unreserved)) return;
     for (const std::size_t index : of_others) out_.obstacles[index].is_avoidable = true;
+  }
+
+  void name_kept_nodes(const Bitmap& wanted) {
+    const Reservable& all = parts_.capacity.all_reservations();
+    for (ReservationIndex i = 0; i < all.size(); ++i) {
+      const Bitmap taken = reservations_.nodes(i) & wanted & usable_;
+      if (all[i]->kept_for.v == 0 || all[i]->kept_for == job_.id || taken.none()) continue;
+      Obstacle& kept = add(JobReason::resources,
+                           "Suitable nodes are kept for a job that waits for the replacement of a failed node.",
+                           fmt::format("It keeps resources on {}.", cluster_.hostlist(taken)), About::nodes);
+      kept.until = all[i]->end;
+    }
   }
 
   void name_holders(const Bitmap& wanted, const Shape& shape) {

@@ -42,7 +42,8 @@ struct PassInput {
     return {.own = entry.reservation,
             .shape = &shape,
             .request = job_of(entry).request.get(),
-            .job = &shape == entry.shape && !entry.component ? entry.id : JobId{}};
+            .job = &shape == entry.shape && !entry.component ? entry.id : JobId{},
+            .claimant = entry.id};
   }
 };
 

@@ -37,6 +37,7 @@ struct View {
   PersistentMap<model::RunHistory> run_history;       // by user id
   PersistentMap<model::UserFailures> user_failures;   // likewise
   std::vector<model::BarredUsers> barred_users;
+  PersistentMap<model::Job> keeping{};  // those of `pending` that keep nodes
 };
 
 /// Budgets, so that a pass ends; counts, so that a pass can be repeated. Source: SchedulerParameters.

@@ -28,6 +28,7 @@ std::string action_of(const Command& command) {
                    return c.priority == 0U ? "job.hold" : c.priority == kInfinite32 ? "job.release" : "job.update";
                  },
                  [](const RequeueJobs&) { return "job.requeue"; },
+                 [](const SetRetryOptions&) { return "job.update"; },
                  [](const SuspendJobs& c) { return c.resume ? "job.resume" : "job.suspend"; },
                  [](const TopJobs&) { return "job.top"; },
                  [](const RemoveSiblingJob&) { return "job.cancel_sibling"; },

@@ -124,6 +124,8 @@ Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
     end_running(state, id, JobBase::failed, JobReason::launch_failed, Effect::End::terminate);
     return Errc::success;
   }
+  const bool is_plain = !command.hold && !command.special_exit && !command.launch_failed && !command.forced;
+  if (is_plain && command.uid == job.request->user_id && end_for_own_requeue(state, id)) return Errc::success;
   if (const bool is_allowed = job.requeue_allowed || command.forced; !is_allowed || !job.request->batch) {
     if (command.launch_failed && job.state.running() && state.follows(Rule::attributes_script_failures))
       edit_job(state, id, [](Job& changed) { changed.outcome = model::Outcome::launch; });  // its node cancels it next

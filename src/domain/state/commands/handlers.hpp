@@ -34,6 +34,10 @@ Reply apply_to(ClusterState& state, const AcceptState& command);
 Reply apply_to(ClusterState& state, const MemoryReduced& command);
 Reply apply_to(ClusterState& state, const RetryChecked& command);
 Reply apply_to(ClusterState& state, const JobStalled& command);
+Reply apply_to(ClusterState& state, const SetRetryOptions& command);
+Reply apply_to(ClusterState& state, const RerunJobs& command);
+Reply apply_to(ClusterState& state, const UpdateGpus& command);
+Reply apply_to(ClusterState& state, const RequestNodeCheck& command);
 Reply apply_to(ClusterState& state, const ActOnNodes& command);
 Reply apply_to(ClusterState& state, const IdleGpusJudged& command);
 /// For the job of a node check, to which neither limits nor the node's drain apply.

@@ -6,6 +6,7 @@
 
 #include "acct/account_lists.hpp"
 #include "acct/preemption.hpp"
+#include "recovery/retry.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/jobs/retries.hpp"
@@ -123,7 +124,8 @@ void end_preempted(ClusterState& state, JobId id) {
     if (wants_warning(state, *state.job(each))) warn(state, each);
     edit_job(state, each, [&](Job& job) { job.preempt_time = state.now; });
   }
-  if (mode_of(state, id) == mode::requeue && may_come_back)
+  const bool is_continued = recovery::wants_retry(*state.job(id), model::Outcome::preempted);
+  if (mode_of(state, id) == mode::requeue && may_come_back && !is_continued)
     requeue_running(state, id, Effect::End::preempted, false, {}, model::Outcome::preempted);
   else
     end_running(state, id, JobBase::preempted, JobReason::none, Effect::End::preempted);

@@ -86,6 +86,7 @@ class TimeReset {
                         &job.time_limit_signaled})
       clamp(*each);
     if (job.recovery) clamp(job.recovery->stalled_at);
+    if (job.recovery) shift(job.recovery->kept.until);
     if (const TimeS begin = job.request->begin_time;
         job.restart_count != 0 && begin > wrong_ && begin <= wrong_ + kRequeueDelayMaxS) {
       model::JobRequest request = *job.request;

@@ -1,12 +1,15 @@
-// state/commands/retry.cpp — see state/jobs/retries.hpp; and the commands RetryChecked and JobStalled.
+// state/commands/retry.cpp — see state/jobs/retries.hpp; and the commands RetryChecked, JobStalled and
+// SetRetryOptions.
 #include "recovery/retry.hpp"
 
 #include <csignal>
 
 #include "base/hostlist.hpp"
+#include "recovery/options.hpp"
 #include "recovery/stall.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/jobs/kept_nodes.hpp"
 #include "state/jobs/mail.hpp"
 #include "state/jobs/retries.hpp"
 #include "state/nodes/node_health.hpp"
@@ -69,10 +72,23 @@ std::int64_t suspended_in_run_s(const Job& job) {
   return std::max<std::int64_t>(job.end_time - job.start_time - ran_s, 0);
 }
 
-std::string why_no_retry(const Job& job, Outcome outcome) {
-  if (!job.state.ended() || !recovery::retries_on(*job.request, outcome)) return "";
+std::string why_no_continuation(const Job& job, Outcome outcome) {
+  if (job.cancelled_by != kNoVal32) return "Not continued: scancel ended the job.";
+  if (recovery::wants_retry(job, outcome)) return "Not continued: a reservation or a usage limit ended the job.";
+  return fmt::format("Not continued: --continue={} is used up.", job.request->continue_count);
+}
+
+std::string why_no_retry(const ClusterState& state, const Job& job, Outcome outcome) {
+  if (!job.state.ended()) return "";
+  if (recovery::continues_on(*job.request, outcome)) return why_no_continuation(job, outcome);
+  if (state.follows(Rule::names_causes) && outcome == Outcome::success && job.time_limit_signaled &&
+      recovery::retries_on(*job.request, Outcome::time) && !job.request->recovery_only_reports)
+    return "Not retried: it exited after the signal for its time limit, which only --continue takes for a checkpoint.";
+  if (!recovery::retries_on(*job.request, outcome)) return "";
   if (job.request->recovery_only_reports) return "Not retried: the site's RetryDefault is in mode report.";
   if (job.cancelled_by != kNoVal32) return "Not retried: scancel ended the job.";
+  if (outcome == Outcome::error && !recovery::retries_exit_code(job))
+    return fmt::format("Not retried: --retry-exit={} does not have its exit code.", job.request->retry_exit_codes);
   if (!recovery::wants_retry(job, outcome))
     return fmt::format("Not retried: --retry={} is used up.", job.request->retry_count);
   return "Not retried: a reservation or a usage limit ended the job.";
@@ -97,15 +113,24 @@ void record_attempt(ClusterState& state, JobId id, std::string decision) {
                       .outcome = outcome,
                       .exit_code = job.exit_code,
                       .evidence = job.recovery ? job.recovery->evidence : "",
-                      .decision = decision.empty() ? why_no_retry(job, outcome) : std::move(decision),
+                      .decision = decision.empty() ? why_no_retry(state, job, outcome) : std::move(decision),
                       .preempted_by = job.recovery ? job.recovery->preempted_by : JobId{0},
                       .suspended_s = state.follows(Rule::details_attempts) ? suspended_in_run_s(job) : 0},
                      state.follows(Rule::shares_attempts));
-  account_run(state, id, outcome);
+  // The work of a run that has written its checkpoint is not lost.
+  const bool has_checkpoint = outcome == Outcome::time && recovery::is_checkpointing(job, job.end_time);
+  account_run(state, id, has_checkpoint ? Outcome::success : outcome);
+}
+
+/// A job that has not finished must not show 0:0, or `sbatch --wait` would report a success.
+void mark_unfinished(Job& job) {
+  if (job.exit_code == 0 && job.outcome == Outcome::time && recovery::is_checkpointing(job, job.end_time))
+    job.exit_code = kExitedWithOne;
 }
 
 void end_after_all(ClusterState& state, JobId id) {
   edit_job(state, id, [](Job& job) {
+    mark_unfinished(job);
     job.state = {job.recovery->base, model::job_flag::completing};
     job.reason = job.recovery->reason;
     job.recovery->is_undecided = false;
@@ -124,22 +149,28 @@ void avoid_nodes(const ClusterState& state, Job& job, model::JobRequest& request
   job.recovery->avoided_nodes = (HostSet::of(nodes) - own).str();
 }
 
-/// Returns why the update is rejected, if it is.
-Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
-  constexpr std::uint8_t kAppend = 1;
-  const std::uint16_t number = state.job(id)->recovery->retries + 1;
+std::string decision_to_run_again(const Job& job, const RetryChecked& command) {
   const std::string wait = command.holds ? ", when it is released: its prolog or epilog has failed on two nodes"
                            : command.pause_s != 0 ? fmt::format(", after {} s", command.pause_s)
                                                   : "";
-  record_attempt(state, id,
-                 fmt::format("Retry {} of {}{}{}{}.", number, state.job(id)->request->retry_count,
-                             command.options.empty() ? "" : ", with " + command.options,
-                             command.avoided_nodes.empty() ? "" : ", avoiding " + command.avoided_nodes, wait));
-  if (state.follows(Rule::counts_recoveries)) ++state.totals.retries;
+  const std::string number =
+      command.continues
+          ? fmt::format("Continuation {} of {}", job.recovery->continuations + 1, job.request->continue_count)
+          : fmt::format("Retry {} of {}", job.recovery->retries + 1, job.request->retry_count);
+  return fmt::format("{}{}{}{}.", number, command.options.empty() ? "" : ", with " + command.options,
+                     command.avoided_nodes.empty() ? "" : ", avoiding " + command.avoided_nodes, wait);
+}
+
+/// Returns why the update is rejected, if it is.
+Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
+  constexpr std::uint8_t kAppend = 1;
+  model::KeptNodes kept = sound_nodes_of(state, *state.job(id), command.keep_nodes_s);
+  record_attempt(state, id, decision_to_run_again(*state.job(id), command));
+  if (state.follows(Rule::counts_recoveries) && !command.continues) ++state.totals.retries;
   mail_requeue(state, *state.job(id));
   edit_job(state, id, [&](Job& job) {
     job.recovery->is_undecided = false;
-    job.recovery->retries = number;
+    ++(command.continues ? job.recovery->continuations : job.recovery->retries);
     auto request = std::make_shared<model::JobRequest>(*job.request);
     avoid_nodes(state, job, *request, command.avoided_nodes);
     if (request->open_mode == 0) request->open_mode = kAppend;  // the output may say why the last attempt failed
@@ -150,6 +181,7 @@ Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
     job.request = std::move(request);
   });
   finish_run(state, id, Restart::at_once);
+  if (kept.until) edit_job(state, id, [&](Job& job) { job.recovery->kept = std::move(kept); });
   if (command.holds)
     edit_job(state, id, [](Job& job) {
       job.priority = 0;
@@ -169,21 +201,40 @@ void note_end_of_run(const ClusterState& state, Job& job, Effect::End end) {
   if (job.outcome == Outcome::stall && job.exit_code == 0 && state.follows(Rule::names_stalls))
     job.exit_code = end == Effect::End::completed ? kExitedWithOne : SIGTERM;
   const Job& running = *state.job(job.id);
-  if (job.request->retry_count == 0 || (job.outcome == Outcome::time && state.now < running.end_time)) return;
+  if (job.outcome == Outcome::time && state.now < running.end_time && !recovery::is_checkpointing(job, state.now))
+    return;
   // A step can be reported after the script that it made fail.
-  const bool may_be_memory = job.outcome == Outcome::error && has_running_step(state, job.id);
+  const bool may_be_memory =
+      job.outcome == Outcome::error && job.request->retry_count != 0 && has_running_step(state, job.id);
   if (!recovery::wants_retry(job, recovery::final_outcome(job)) &&
       !(may_be_memory && recovery::wants_retry(job, Outcome::memory)))
-    return;
+    return mark_unfinished(job);
   model::Recovery& own = recovery_of(job);
   own.is_undecided = true;
   own.base = job.state.base;
   own.reason = job.reason;
+  own.kept = sound_nodes_of(state, job, model::KeptNodes::kDefaultS);  // until RetryChecked has the site's time
   job.state = {JobBase::pending, model::job_flag::completing | model::job_flag::requeue};
   job.reason = job.priority == 0 ? running.reason : model::JobReason::none;
   if (!state.follows(Rule::holds_retried_suspended) || !running.state.suspended() || running.waits_turn) return;
   job.priority = 0;  // as for a requeue, or the owner could escape the suspension by killing the job's processes
   job.reason = model::JobReason::held_admin;
+}
+
+bool end_for_own_requeue(ClusterState& state, JobId id) {
+  const Job& job = *state.job(id);
+  if (!state.follows(Rule::counts_own_requeues) || !job.state.running()) return false;
+  if (job.preempt_time) {
+    if (!recovery::wants_retry(job, Outcome::preempted)) return false;
+    end_preempted(state, id);
+  } else if (is_ending_for_stall(job)) {
+    end_running(state, id, JobBase::failed, model::JobReason::inactive_limit, Effect::End::terminate);
+  } else if (recovery::is_checkpointing(job, state.now)) {
+    end_running(state, id, JobBase::timeout, model::JobReason::time_limit, Effect::End::time_limit);
+  } else {
+    return false;
+  }
+  return true;
 }
 
 void lift_exclusions_of_retries(ClusterState& state) {
@@ -201,7 +252,7 @@ void lift_exclusions_of_retries(ClusterState& state) {
 }
 
 void note_signal(ClusterState& state, JobId id, std::uint16_t signal, std::uint32_t uid) {
-  if (state.job(id)->request->retry_count != 0 && (signal == SIGINT || signal == SIGTERM || signal == SIGKILL))
+  if (may_run_again(*state.job(id)->request) && (signal == SIGINT || signal == SIGTERM || signal == SIGKILL))
     edit_job(state, id, [&](Job& job) { job.cancelled_by = uid; });
   if (signal != SIGCONT) note_interference(state, id);
 }
@@ -247,11 +298,29 @@ Reply apply_to(ClusterState& state, const RetryChecked& command) {
       refusal = fmt::format("{} was rejected: {}", command.options, errc_text(code));
     }
     end_after_all(state, id);
-    decision = fmt::format("Not retried: {}.", refusal);
+    decision = fmt::format("Not {}: {}.", command.continues ? "continued" : "retried", refusal);
   }
   record_attempt(state, id, decision);
   finish_run(state, id, Restart::after_delay);
   return {.code = Errc::disabled, .text = decision};
+}
+
+Reply apply_to(ClusterState& state, const SetRetryOptions& command) {
+  Reply reply{.code = Errc::already_done};
+  for (const Target& target : command.targets)
+    for (const JobId id : resolve(state, target)) {
+      if (state.job(id)->state.ended()) continue;
+      edit_job(state, id, [&](Job& job) {
+        auto request = std::make_shared<model::JobRequest>(*job.request);
+        // A stall that was only reported, or has no timeout any more, must not end the run.
+        if (job.recovery && (request->recovery_only_reports || command.options.stall_timeout_s))
+          job.recovery->stalled_at = {};
+        recovery::change_options(command.options, *request);
+        job.request = std::move(request);
+      });
+      reply.code = Errc::success;
+    }
+  return reply;
 }
 
 Reply apply_to(ClusterState& state, const JobStalled& command) {

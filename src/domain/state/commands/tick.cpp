@@ -8,6 +8,7 @@
 #include "state/edit.hpp"
 #include "state/preemption/gang.hpp"
 #include "state/jobs/job_purge.hpp"
+#include "state/jobs/kept_nodes.hpp"
 #include "state/jobs/mail.hpp"
 #include "state/jobs/pending_rules.hpp"
 #include "state/nodes/power.hpp"
@@ -84,6 +85,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
     if (state.job(id)->state.running())
       end_running(state, id, JobBase::timeout, JobReason::time_limit, Effect::End::time_limit);
   if (turns_due(state, state.now)) next_turns(state);
+  release_kept_nodes(state);
   let_accrue(state);
   purge_old_jobs(state);
   purge_removed_nodes(state);

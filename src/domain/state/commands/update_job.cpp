@@ -366,7 +366,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     if (auto settled = model::settle_gres(*request, state.settings); !settled) return settled.error().code;
   if (state.follows(Rule::updates_cpus_of_gres) && changes_tres(c) && !c.min_cpus)
     follow_cpus_of_devices(*job.request, *request, state.settings);
-  if (c.requeue == 0) request->retry_count = 0;
+  if (c.requeue == 0) request->retry_count = request->continue_count = 0;
   const Job before = job;
   if (const Errc code = change_charged_to(state, job, *request, c); code != Errc::success) return code;
   const std::uint32_t old_nice = job.request->nice;

@@ -21,6 +21,7 @@ inline void index_job(ClusterState& state, const std::shared_ptr<const model::Jo
   list_if(state.timed, is_timed(*job));
   list_if(state.active, !is_pending && !job->state.finished());
   list_if(state.stall_watched, job->state.running() && job->request->stall_timeout_s != 0);
+  list_if(state.keeping, model::keeps_nodes(*job));
   list_if(state.buffered, !job->staged_out());
   list_if(state.federation_timers, job->fed && job->fed->due);
 }

@@ -10,6 +10,10 @@ namespace flurm::state {
 
 inline model::Recovery& recovery_of(model::Job& job) { return job.recovery ? *job.recovery : job.recovery.emplace(); }
 
+inline bool may_run_again(const model::JobRequest& request) {
+  return request.retry_count != 0 || request.continue_count != 0;
+}
+
 /// The job waits for the decision on its retry.
 inline bool is_undecided(const model::Job& job) {
   return job.recovery && job.recovery->is_undecided && !job.state.ended();
@@ -28,6 +32,10 @@ inline TimeS stall_deadline(const model::Job& job) {
 /// For a job that has just got the state in which its run ends. Sets Job::outcome, and makes the job undecided if it
 /// may be retried. `state` still has the running job.
 void note_end_of_run(const ClusterState& state, model::Job& job, Effect::End end);
+
+/// The job's owner has asked to requeue it while it runs. After the signal for a stall, or with --continue that for its
+/// time limit, this is the run's end for that cause, and the function returns true.
+bool end_for_own_requeue(ClusterState& state, JobId id);
 
 /// For state format 22, in which the nodes that a retry avoids are no longer in its ExcNodeList.
 void lift_exclusions_of_retries(ClusterState& state);

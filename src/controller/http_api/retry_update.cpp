@@ -1,0 +1,80 @@
+// http_api/retry_update.cpp — see retry_update.hpp.
+#include "http_api/retry_update.hpp"
+
+#include <set>
+
+#include "base/numbers.hpp"
+#include "handlers/audit/request_audit.hpp"
+#include "handlers/submit/retry.hpp"
+#include "http_api/arguments.hpp"
+
+namespace flurm::api {
+namespace {
+
+Result<conf::RetryOptions> retry_options_in(const std::string& body) {
+  FLURM_TRY(const Arguments arguments, Arguments::parse(body));
+  std::vector<std::string> words;
+  for (const auto& [name, value] : arguments.all()) words.push_back(fmt::format("--{}={}", name, value));
+  if (words.empty()) return fail(Errc::einval, "no option is given; use those of #FLURM lines, such as --retry=2");
+  return conf::read_retry_arguments(words);
+}
+
+struct RetryUpdate {
+  state::SetRetryOptions command;
+  std::uint64_t job_count = 0;
+  std::string warning;
+};
+
+/// The ID of an array means all of its tasks that have not ended.
+Result<RetryUpdate> checked_retry_update(const ctld::Controller& controller, const Asked& asked) {
+  const State& state = *asked.state;
+  RetryUpdate update;
+  FLURM_TRY(update.command.options, retry_options_in(asked.request.body));
+  const auto plain_id = as_number<std::uint32_t>(asked.subject);
+  std::vector<const model::Job*> jobs = plain_id ? state.with_array({*plain_id}) : std::vector<const model::Job*>();
+  const bool is_array = !jobs.empty() && model::array_id_of(*jobs.front()).v == plain_id;
+  if (is_array && asked.viewer.sees(*jobs.front())) {
+    update.command.targets = {{.job = {*plain_id}, .tasks = {}, .whole_array = true}};
+  } else {
+    FLURM_TRY(const model::Job* job, find_job(state, asked.viewer, asked.subject));
+    jobs = {job};
+    update.command.targets = {{.job = job->id, .tasks = {}}};
+    if (const std::size_t separator = asked.subject.find('_'); separator != std::string::npos) {
+      FLURM_TRY(update.command.targets.front().tasks,
+                model::TaskSet::parse(asked.subject.substr(separator + 1), kNoVal32 - 1));
+    }
+  }
+  std::set<std::tuple<const model::JobRequest*, std::string_view, std::uint32_t>> checked;
+  for (const model::Job* job : jobs) {
+    if (!asked.viewer.may(Action::manage_job, *job))
+      return fail(Errc::access_denied,
+                  "access denied: only the job's owner, operators and coordinators of its account can do this");
+    if (job->state.ended()) continue;
+    update.job_count += is_array ? job->pending_count() : 1;
+    if (!checked.emplace(job->request.get(), job->partition, job->qos).second) continue;
+    FLURM_TRY(update.warning, ctld::check_retry_options(controller, state, *job, update.command.options));
+  }
+  return update;
+}
+
+}  // namespace
+
+io::Task<http::Response> change_retry_options(ctld::Controller& controller, const Asked& asked) {
+  auto update = checked_retry_update(controller, asked);
+  if (!update) co_return refusal(update.error());
+  const http::Response has_ended =
+      refusal(409, fmt::format("job {0} has ended; 'flurm rerun {0}' runs a failed job again", asked.subject));
+  if (update->job_count == 0) co_return has_ended;
+  const ctld::Audit audit = ctld::begin_audit(audit_origin(asked.viewer, asked.request));
+  const Result<state::Reply> reply =
+      co_await controller.replica.propose(ctld::attributed(audit, std::move(update->command)));
+  if (!reply) co_return refusal(reply.error());
+  if (reply->code == Errc::already_done) co_return has_ended;
+  if (reply->code != Errc::success) co_return refusal(Error{reply->code, reply->text});
+  const std::string tasks = update->job_count == 1 ? "" : fmt::format("{} tasks of ", update->job_count);
+  const std::string warning = update->warning.empty() ? "" : fmt::format(" Warning: {}.", update->warning);
+  co_return asked.answer(
+      Json::object().set("message", fmt::format("Updated {}job {}.{}", tasks, asked.subject, warning)));
+}
+
+}  // namespace flurm::api
