@@ -10,6 +10,7 @@
 #include "http_api/node_health.hpp"
 #include "http_api/usage_review.hpp"
 #include "recovery/idle_gpus.hpp"
+#include "recovery/options.hpp"
 #include "recovery/retry.hpp"
 #include "state/jobs/retries.hpp"
 
@@ -103,23 +104,11 @@ void add_timeline(Report& report, const State& state, const Viewer& viewer, cons
   report.json.set("attempts", list);
 }
 
-std::string retry_causes(std::uint8_t bits) {
-  namespace bit = model::retry_on;
-  std::string names;
-  for (const auto& [cause, name] : {std::pair{bit::node, "node"},
-                                    {bit::stall, "stall"},
-                                    {bit::oom, "oom"},
-                                    {bit::timeout, "timeout"},
-                                    {bit::error, "error"}})
-    if (bits & cause) names += (names.empty() ? "" : ",") + std::string(name);
-  return names;
-}
-
 /// As a #FLURM line would have them.
 std::string retry_options_text(const model::JobRequest& request, const Viewer& viewer) {
   std::string text;
   if (request.retry_count != 0) {
-    text += fmt::format(" --retry={} --retry-on={}", request.retry_count, retry_causes(request.retry_on));
+    text += fmt::format(" --retry={} --retry-on={}", request.retry_count, recovery::cause_names(request.retry_on));
     if (!request.retry_exit_codes.empty()) text += " --retry-exit=" + request.retry_exit_codes.str();
     if (request.retry_delay_s != 0) text += " --retry-delay=" + conf::time_text(request.retry_delay_s);
     if (request.retry_memory_percent > 100)

@@ -2,8 +2,8 @@
 #include "http_api/retry_update.hpp"
 
 #include <set>
+#include <tuple>
 
-#include "base/numbers.hpp"
 #include "handlers/audit/request_audit.hpp"
 #include "handlers/submit/retry.hpp"
 #include "http_api/arguments.hpp"
@@ -30,20 +30,19 @@ Result<RetryUpdate> checked_retry_update(const ctld::Controller& controller, con
   const State& state = *asked.state;
   RetryUpdate update;
   FLURM_TRY(update.command.options, retry_options_in(asked.request.body));
-  const auto plain_id = as_number<std::uint32_t>(asked.subject);
-  std::vector<const model::Job*> jobs = plain_id ? state.with_array({*plain_id}) : std::vector<const model::Job*>();
-  const bool is_array = !jobs.empty() && model::array_id_of(*jobs.front()).v == plain_id;
-  if (is_array && asked.viewer.sees(*jobs.front())) {
-    update.command.targets = {{.job = {*plain_id}, .tasks = {}, .whole_array = true}};
-  } else {
+  FLURM_TRY(const JobLabel label, parse_label(asked.subject));
+  std::vector<const model::Job*> jobs = state.with_array({label.id});
+  const bool is_array = !label.task && !jobs.empty() && model::array_id_of(*jobs.front()).v == label.id &&
+                        asked.viewer.sees(*jobs.front());
+  state::Target target{.job = {label.id}, .tasks = {}, .whole_array = is_array};
+  if (!is_array) {
     FLURM_TRY(const model::Job* job, find_job(state, asked.viewer, asked.subject));
     jobs = {job};
-    update.command.targets = {{.job = job->id, .tasks = {}}};
-    if (const std::size_t separator = asked.subject.find('_'); separator != std::string::npos) {
-      FLURM_TRY(update.command.targets.front().tasks,
-                model::TaskSet::parse(asked.subject.substr(separator + 1), kNoVal32 - 1));
-    }
+    target.job = job->id;
+    if (label.task)
+      target.tasks = model::TaskSet::parse(std::to_string(*label.task), *label.task).value_or(model::TaskSet());
   }
+  update.command.targets = {std::move(target)};
   std::set<std::tuple<const model::JobRequest*, std::string_view, std::uint32_t>> checked;
   for (const model::Job* job : jobs) {
     if (!asked.viewer.may(Action::manage_job, *job))

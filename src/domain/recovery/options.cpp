@@ -107,6 +107,18 @@ bool covers(const std::string& partitions, const std::string& qos, Scope scope) 
   return names(scope.partitions, partitions) && names(scope.qos, qos);
 }
 
+std::string cause_names(std::uint8_t bits) {
+  namespace bit = model::retry_on;
+  std::string names;
+  for (const auto& [cause, name] : {std::pair{bit::node, "node"},
+                                    {bit::stall, "stall"},
+                                    {bit::oom, "oom"},
+                                    {bit::timeout, "timeout"},
+                                    {bit::error, "error"}})
+    if (bits & cause) names += (names.empty() ? "" : ",") + std::string(name);
+  return names;
+}
+
 Result<conf::RetryOptions> options_of(const model::JobPayload& payload) {
   conf::RetryOptions options;
   for (const SharedText& variable : payload.environment.texts)

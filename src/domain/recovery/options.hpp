@@ -16,6 +16,9 @@ struct Scope {
 /// Whether a rule for these comma lists covers the job. An empty list stands for all.
 bool covers(const std::string& partitions, const std::string& qos, Scope scope);
 
+/// Bits of model::retry_on, as --retry-on lists them.
+std::string cause_names(std::uint8_t bits);
+
 /// Those of its script and its environment, which wins. Errors: einval.
 Result<conf::RetryOptions> options_of(const model::JobPayload& payload);
 

@@ -54,16 +54,60 @@ TEST(Directives, of_a_quoted_script_are_not_the_jobs) {
 }
 
 TEST(Directives, a_misspelt_line_is_an_error) {
-  for (const char* line :
-       {"#FLURM --retries=3", "#FLURM retry=3", "#FLURM--retry=3", "#flurm --retry=3", "#FLURM --retry",
-        "#FLURM --retry --retry-on=oom", "#FLURM --retry=-1", "#FLURM --retry=1001", "#FLURM --retry=010",
-        "#FLURM --retry-on=nodes", "#FLURM --retry-on=,", "#FLURM --retry-mem=2", "#FLURM --retry-mem=2G",
-        "#FLURM --retry-mem=0.5x", "#FLURM --retry-mem=x", "#FLURM --retry-time=1e9x", "#FLURM --stall-timeout=10m",
-        "#FLURM --stall-file='a"}) {
+  for (const char* line : {"#FLURM --retries=3",
+                           "#FLURM retry=3",
+                           "#FLURM--retry=3",
+                           "#flurm --retry=3",
+                           "#FLURM --retry",
+                           "#FLURM --retry --retry-on=oom",
+                           "#FLURM --retry=-1",
+                           "#FLURM --retry=1001",
+                           "#FLURM --retry=010",
+                           "#FLURM --retry-on=nodes",
+                           "#FLURM --retry-on=,",
+                           "#FLURM --retry-mem=2",
+                           "#FLURM --retry-mem=2G",
+                           "#FLURM --retry-mem=0.5x",
+                           "#FLURM --retry-mem=x",
+                           "#FLURM --retry-time=1e9x",
+                           "#FLURM --stall-timeout=10m",
+                           "#FLURM --stall-file='a",
+                           "#FLURM --stall-file=$HOME/log",
+                           "#FLURM --stall-file=~/log",
+                           "#FLURM --continue",
+                           "#FLURM --continue=1001",
+                           "#flurm --continue=1",
+                           "#FLURM --retry-exit=0",
+                           "#FLURM --retry-exit=256",
+                           "#FLURM --retry-exit=1-9:2",
+                           "#FLURM --retry-exit=TERM",
+                           "#FLURM --retry-delay=30",
+                           "#FLURM --retry-delay=8-0"}) {
     const auto options = read_script(line);
     ASSERT_FALSE(options) << line;
     EXPECT_TRUE(options.error().text.starts_with("#FLURM in line 2 of the script: ")) << options.error().text;
   }
+}
+
+TEST(Directives, for_continuing_and_exit_codes_need_what_they_act_on) {
+  Site site({"--retry-on=node"}, {"--continue=5"});
+  EXPECT_EQ(site.submit("--continue=6"), "error: the maximum is --continue=5");
+  EXPECT_EQ(site.submit("--retry-delay=0:30"), "error: --retry-exit and --retry-delay need --retry");
+  EXPECT_EQ(site.submit("--retry=1 --retry-on=oom --retry-exit=75"), "error: --retry-exit needs error in --retry-on");
+  EXPECT_EQ(site.submit("--retry=1 --retry-exit=75"), "");
+  EXPECT_EQ(site.request.retry_on, model::retry_on::node | model::retry_on::error);
+  EXPECT_FALSE(conf::parse_retry_default("--continue=1"));
+  EXPECT_FALSE(read_script("true\n#FLURM --continue=3"));
+  EXPECT_FALSE(read_script("", {"FLURM_CONTINUES=3"}));
+}
+
+TEST(Directives, an_update_replaces_defaults_that_were_only_reported) {
+  Site site({"mode=report --retry=3 --stall-timeout=1:00"}, {});
+  site.submit("");
+  change_options({.continuations = 2}, site.request);
+  EXPECT_EQ(std::tuple(site.request.retry_count, site.request.stall_timeout_s, site.request.continue_count),
+            std::tuple(0, 0U, 2));
+  EXPECT_FALSE(site.request.recovery_only_reports);
 }
 
 TEST(Directives, errors_are_short_and_have_no_control_characters) {

@@ -289,8 +289,10 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   keeps_reason_while_off = 22,
   /// An update that changes a job's reason drops the description of the old one.
   clears_old_descriptions = 22,
-  /// A job's own requeue after the signal for a stall uses a retry.
-  counts_own_requeues = 22,
+  /// Jobs have --continue, --retry-exit and --retry-delay, and their own requeue after a stall uses a retry.
+  continues_jobs = 22,
+  /// The error of a run is its node's failure if that node is found dead before it has cleaned up.
+  finds_late_node_failures = 22,
   /// After a node failure, a job that is retried keeps its other nodes for a while.
   keeps_sound_nodes = 22,
   /// Attempts record their GPUs, and each GPU has its own evidence.

@@ -162,8 +162,7 @@ Result<std::string> add_retry_options(const Controller& c, state::SubmitJob& com
     if (!asks_for_recovery(own)) return "";
     return fail(Errc::einval, "#FLURM: {} {}", kNotSupported, why);
   }
-  if ((own.continuations > 0 || own.exit_codes || own.delay_s > 0U) &&
-      !state->follows(state::Rule::counts_own_requeues))
+  if ((own.continuations > 0 || own.exit_codes || own.delay_s > 0U) && !state->follows(state::Rule::continues_jobs))
     return fail(Errc::einval, "#FLURM: --continue, --retry-exit and --retry-delay need all controllers to be upgraded");
   model::JobRequest& request = command.request;
   model::JobRequest charged = request;

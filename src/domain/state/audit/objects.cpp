@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "model/dependency.hpp"
 #include "model/job_attributes.hpp"
+#include "recovery/options.hpp"
 #include "state/nodes/node_selection.hpp"
 #include "state/rules.hpp"
 
@@ -46,6 +47,18 @@ std::string_view job_state_text(const model::Job& job) {
 
 std::string_view hold_text(const model::Job& job) {
   return job.priority != 0 ? "" : job.reason == model::JobReason::held_user ? "user" : "admin";
+}
+
+void compare_retry_options(Differences& d, const model::JobRequest& a, const model::JobRequest& b) {
+  d.compare("retry", a.retry_count, b.retry_count);
+  if (b.retry_count != 0) d.compare("retry_on", a.retry_on, b.retry_on, recovery::cause_names);
+  d.compare("retry_exit", a.retry_exit_codes.str(), b.retry_exit_codes.str());
+  d.compare("retry_delay_s", a.retry_delay_s, b.retry_delay_s);
+  d.compare("retry_mem_percent", a.retry_memory_percent, b.retry_memory_percent);
+  d.compare("retry_time_percent", a.retry_time_percent, b.retry_time_percent);
+  d.compare("continue", a.continue_count, b.continue_count);
+  d.compare("stall_timeout_s", a.stall_timeout_s, b.stall_timeout_s);
+  d.compare("stall_file", a.stall_file.str(), b.stall_file.str());
 }
 
 bool holds_nodes(const model::Job& job) { return job.allocation && (job.state.running() || job.state.suspended()); }
@@ -156,6 +169,7 @@ std::vector<Change> job_changes(const model::Job& before, const model::Job& afte
   if (before.array && after.array) d.compare("array_throttle", before.array->max_running, after.array->max_running);
   if (before.fed && after.fed) d.compare("clusters", before.fed->clusters, after.fed->clusters);
   if (before.request == after.request) return std::move(d.changes);
+  if (follows(format, Rule::continues_jobs)) compare_retry_options(d, *before.request, *after.request);
   model::for_each_job_attribute([&](auto attribute, auto member) {
     if constexpr (attribute.has(model::job_rule::changes) && !attribute.has(model::job_rule::by_code)) {
       const auto &old = member(*before.request), &value = member(*after.request);

@@ -21,6 +21,7 @@
 #include "state/reservations/reservations.hpp"
 #include "state/jobs/resize.hpp"
 #include "state/cluster/restore.hpp"
+#include "state/jobs/retries.hpp"
 #include "state/rules.hpp"
 #include "state/steps/steps.hpp"
 
@@ -186,6 +187,7 @@ void take_node_down(ClusterState& state, model::NodeId id, const std::string& re
   const auto running = node->jobs;
   const auto completing = node->completing_jobs;
   const std::string name = node->config.name;
+  note_late_node_failure(state, id);
   for (JobId job : completing) node_cleaned(state, job, id);
   for (JobId job : running) fail_on_node(state, job, name);
 }
@@ -222,6 +224,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
       if (state.job(job)->start_time < report.boot_time && !waits_for_reboot(*state.job(job)) &&
           !awaits_reconciliation(state, *state.job(job)))
         died.push_back(job);
+  if (rebooted) note_late_node_failure(state, id);
   edit_node(state, id, [&](Node& node) {
     if (woke) set_powered_up(state, node);
     node.protocol_version = report.protocol_version;

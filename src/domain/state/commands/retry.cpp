@@ -56,6 +56,11 @@ bool has_running_step(const ClusterState& state, JobId id) {
   return found;
 }
 
+bool may_be_node_failure(const ClusterState& state, const Job& job) {
+  return state.follows(Rule::finds_late_node_failures) && job.outcome == Outcome::error && job.allocation &&
+         job.allocation->shares.size() > 1 && job.cancelled_by == kNoVal32 && recovery::wants_retry(job, Outcome::node);
+}
+
 bool is_being_checked(const ClusterState& state, JobId id) {
   bool found = false;
   state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const EffectPtr& each) {
@@ -207,7 +212,7 @@ void note_end_of_run(const ClusterState& state, Job& job, Effect::End end) {
   const bool may_be_memory =
       job.outcome == Outcome::error && job.request->retry_count != 0 && has_running_step(state, job.id);
   if (!recovery::wants_retry(job, recovery::final_outcome(job)) &&
-      !(may_be_memory && recovery::wants_retry(job, Outcome::memory)))
+      !(may_be_memory && recovery::wants_retry(job, Outcome::memory)) && !may_be_node_failure(state, job))
     return mark_unfinished(job);
   model::Recovery& own = recovery_of(job);
   own.is_undecided = true;
@@ -221,9 +226,23 @@ void note_end_of_run(const ClusterState& state, Job& job, Effect::End end) {
   job.reason = model::JobReason::held_admin;
 }
 
+void note_late_node_failure(ClusterState& state, model::NodeId node) {
+  const auto failed = state.nodes.get(node);
+  for (const JobId id : failed->completing_jobs) {
+    if (!is_undecided(*state.job(id)) || !may_be_node_failure(state, *state.job(id))) continue;
+    edit_job(state, id, [&](Job& job) {
+      job.outcome = Outcome::node;
+      job.failed_node = failed->config.name;
+      job.recovery->base = JobBase::node_fail;
+      job.recovery->reason = model::JobReason::down_node;
+      job.recovery->kept = sound_nodes_of(state, job, model::KeptNodes::kDefaultS);
+    });
+  }
+}
+
 bool end_for_own_requeue(ClusterState& state, JobId id) {
   const Job& job = *state.job(id);
-  if (!state.follows(Rule::counts_own_requeues) || !job.state.running()) return false;
+  if (!state.follows(Rule::continues_jobs) || !job.state.running()) return false;
   if (job.preempt_time) {
     if (!recovery::wants_retry(job, Outcome::preempted)) return false;
     end_preempted(state, id);

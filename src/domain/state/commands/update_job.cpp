@@ -179,6 +179,9 @@ bool partition_allows(const ClusterState& state, const std::string& partitions, 
   return partition && partition->max_time >= time_limit;
 }
 
+/// With --continue, the job may be about to exit for the signal, which must not count as its finish.
+bool may_signal_again(const Job& job) { return !job.preempt_time && job.request->continue_count == 0; }
+
 Errc set_time_limit(const ClusterState& state, Job& job, const UpdateJobs& c) {
   const std::uint32_t asked = *c.time_limit;
   if (job.state.ended()) return Errc::job_finished;
@@ -194,7 +197,7 @@ Errc set_time_limit(const ClusterState& state, Job& job, const UpdateJobs& c) {
     const TimeS earliest = is_current && job.state.suspended() ? job.suspend_time : state.now;
     if (!job.preempt_time)  // else it is in its grace time, which stays what it is
       job.end_time = std::max(job.start_time + length + job.suspended_s, earliest);
-    if (!job.preempt_time || !is_current) job.time_limit_signaled = {};
+    if (may_signal_again(job) || !is_current) job.time_limit_signaled = {};
   }
   job.time_limit = asked;
   return Errc::success;
@@ -398,7 +401,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     if (!job.state.running()) return Errc::job_not_running;
     if (!is_checked && *c.end_time < state.now) return Errc::invalid_time_value;
     if (!c.by_operator && *c.end_time >= job.end_time) return Errc::access_denied;
-    if (state.follows(Rule::follows_new_end_times) && *c.end_time > job.end_time && !job.preempt_time)
+    if (state.follows(Rule::follows_new_end_times) && *c.end_time > job.end_time && may_signal_again(job))
       job.time_limit_signaled = {};
     set_end_time(job, *c.end_time);
   }

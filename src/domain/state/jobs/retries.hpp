@@ -33,6 +33,10 @@ inline TimeS stall_deadline(const model::Job& job) {
 /// may be retried. `state` still has the running job.
 void note_end_of_run(const ClusterState& state, model::Job& job, Effect::End end);
 
+/// The node has died, or rebooted, before it has cleaned up after its completing jobs. Their errors may be its failure:
+/// a wide job often notices that before the controller does.
+void note_late_node_failure(ClusterState& state, model::NodeId node);
+
 /// The job's owner has asked to requeue it while it runs. After the signal for a stall, or with --continue that for its
 /// time limit, this is the run's end for that cause, and the function returns true.
 bool end_for_own_requeue(ClusterState& state, JobId id);

@@ -174,6 +174,90 @@ TEST(Stalls, samples_from_before_a_suspension_are_void) {
   EXPECT_EQ(w.shown(id), "RUNNING");
 }
 
+struct LongJob : RetryWorld {
+  /// It runs on n1 and n2 for ten minutes, with a signal one minute before the end.
+  explicit LongJob(std::uint16_t continuations) {
+    SubmitJob submit = job();
+    submit.request.continue_count = continuations;
+    submit.request.warn_signal = 10;
+    submit.request.warn_time = 60;
+    id = run(std::move(submit)).job;
+    begin();
+  }
+  void begin() {
+    now = now + 1;
+    run(Schedule{.starts = {{.job = id,
+                             .partition = at(id).partition,
+                             .shares = {{.node = 0, .cpus = 1, .cores = {1}}, {.node = 1, .cpus = 1, .cores = {1}}}}}});
+    run(LaunchAnswered{.job = id, .restart_count = at(id).restart_count});
+  }
+  void pass(std::int64_t seconds) {
+    now = now + seconds;
+    run(Tick{});
+  }
+  void exit(std::uint32_t code) {
+    end(id, code << 8);
+    for (const model::NodeId node : {0U, 1U}) run(NodeCleaned{.job = id, .node = node});
+  }
+  JobId id;
+};
+
+TEST(Continuations, a_job_that_exits_before_the_signal_has_finished) {
+  for (const std::uint32_t code : {0U, 1U}) {
+    LongJob w(2);
+    w.pass(539);
+    w.exit(code);
+    EXPECT_EQ(w.shown(w.id), code == 0 ? "COMPLETED" : "FAILED");
+  }
+}
+
+TEST(Continuations, a_late_report_of_an_exit_before_the_signal_is_a_finish) {
+  LongJob w(2);
+  w.pass(540);
+  w.run(EndBatch{.job = w.id, .ended_at = w.now - 5});
+  EXPECT_EQ(w.at(w.id).state.base, model::JobBase::complete);
+}
+
+TEST(Continuations, are_bounded_and_the_last_run_is_no_success) {
+  LongJob w(1);
+  w.pass(540);
+  w.exit(0);
+  w.check({.continues = true});
+  EXPECT_EQ(w.shown(w.id), "PENDING");
+  w.begin();
+  w.pass(540);
+  w.exit(0);
+  EXPECT_EQ(w.shown(w.id), "TIMEOUT");
+  EXPECT_EQ(w.at(w.id).exit_code, 1U << 8);
+  EXPECT_EQ(w.state.attempts.of_job(w.id).back()->decision, "Not continued: --continue=1 is used up.");
+}
+
+TEST(Continuations, a_longer_limit_after_the_signal_does_not_make_the_exit_a_finish) {
+  LongJob w(1);
+  w.pass(540);
+  UpdateJobs longer{.targets = {{.job = w.id}}, .by_operator = true};
+  longer.time_limit = 20;
+  ASSERT_EQ(w.run(longer).code, Errc::success);
+  w.exit(0);
+  EXPECT_TRUE(is_undecided(w.at(w.id)));
+}
+
+TEST(Continuations, an_error_is_the_failure_of_a_node_that_never_cleans_up) {
+  LongJob w(1);
+  w.end(w.id, 1 << 8);
+  w.run(NodeCleaned{.job = w.id, .node = 0});
+  w.run(NodesSeen{.down = {1}});
+  EXPECT_EQ(w.check({.continues = true, .keep_nodes_s = 100}), Errc::success);
+  EXPECT_EQ(w.outcomes(w.id), "node");
+  ASSERT_EQ(w.state.keeping.size(), 1U);
+  ASSERT_EQ(w.at(w.id).recovery->kept.shares.size(), 1U);
+  EXPECT_EQ(w.at(w.id).recovery->kept.shares[0].node, 0U);
+  w.pass(99);
+  EXPECT_EQ(load(save(w.state)).value().keeping.size(), 1U);
+  w.pass(1);
+  EXPECT_TRUE(w.state.keeping.empty());
+}
+
 TEST(Attempts, outlive_their_job) {
   RetryWorld w;
   const JobId id = w.running(0);
