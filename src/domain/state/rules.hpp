@@ -293,6 +293,8 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   continues_jobs = 22,
   /// The error of a run is its node's failure if that node is found dead before it has cleaned up.
   finds_late_node_failures = 22,
+  /// A purged task that has not succeeded is kept with its array's results.
+  keeps_failed_tasks = 22,
   /// After a node failure, a job that is retried keeps its other nodes for a while.
   keeps_sound_nodes = 22,
   /// Attempts record their GPUs, and each GPU has its own evidence.
