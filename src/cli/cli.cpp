@@ -21,11 +21,13 @@
 #include "cli/migrate.hpp"
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
+#include "cli/rerun.hpp"
 #include "cli/simulate/command.hpp"
 #include "cli/site.hpp"
 #include "cli/support_bundle.hpp"
 #include "cli/top/command.hpp"
 #include "cli/upgrade.hpp"
+#include "cli/wait.hpp"
 #include "cli/web.hpp"
 #include "cli/where.hpp"
 #include "version/version.hpp"
@@ -112,6 +114,38 @@ void update_command(CLI::App& app, int& status) {
                  ? report(fail(Errc::einval, "'{}' is not a valid job ID; use 12, or 12_3 for an array task", job))
                  : order_and_print(local_dir, "/api/jobs/" + job + "/retry-options", options);
   });
+}
+
+void rerun_command(CLI::App& app, int& status) {
+  static RerunCommand command;
+  auto* rerun = app.add_subcommand("rerun", "run a failed job, or the failed tasks of an array, again");
+  rerun->add_option("JOB", command.job, "job ID, such as 12, 12_3 or 12_[1-5]")->required();
+  const auto option = [&](const char* name, const char* field, const char* type, const char* description) {
+    const auto store = [field](const std::string& value) { command.options[field] = value; };
+    rerun->add_option_function<std::string>(name, store, description)->type_name(type);
+  };
+  option("--cause", "cause", "LIST",
+         "only these causes: node, stall, oom, timeout, error, preempted, cancelled, unknown or all (default: all but "
+         "cancelled and unknown)");
+  option("--exit-code", "exit_code", "LIST", "only errors with these exit codes, such as 3,130-143");
+  option("--mem", "mem", "SIZE|FACTOR", "at least this memory per node, such as 16G, or a multiple, such as 2x");
+  option("--time", "time", "TIME|FACTOR", "at least this time limit, such as 4:00:00, or a multiple, such as 2x");
+  rerun->add_flag("--yes", command.yes, "do not ask if the command line of a purged job is ambiguous");
+  rerun->add_flag("--json", command.json, "print JSON");
+  rerun->add_option("--dir", command.local_dir, "directory of a local cluster")->type_name("DIR");
+  rerun->callback([&] { status = report(rerun_job(command)); });
+}
+
+void wait_command(CLI::App& app, int& status) {
+  static WaitCommand command;
+  auto* wait = app.add_subcommand(
+      "wait", "wait until jobs have finished; exit with their highest exit code, 124 (timeout) or 125 (own error)");
+  wait->add_option("JOB", command.jobs, "one or more job IDs, such as 12, 12_3 or 12_[1-5]")->required();
+  wait->add_option("--timeout", command.timeout, "give up after this time, such as 0:30 or 2:00:00; the jobs go on")
+      ->type_name("TIME");
+  wait->add_flag("--json", command.json, "print a line of JSON for each job");
+  wait->add_option("--dir", command.local_dir, "directory of a local cluster")->type_name("DIR");
+  wait->callback([&] { status = wait_for_jobs(command); });
 }
 
 void support_bundle_command(CLI::App& app, int& status) {
@@ -588,6 +622,8 @@ int run(int argc, char** argv) {
   config_version_commands(*config, status);
   simulate_command(app, status);
   observing_commands(app, status);
+  wait_command(app, status);
+  rerun_command(app, status);
   update_command(app, status);
   report_commands(app, status);
   audit_command(app, status);
@@ -603,7 +639,8 @@ int run(int argc, char** argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
+    // A job can exit with 2, too.
+    return app.exit(error) == 0 ? 0 : app.got_subcommand("wait") ? kWaitFailed : 2;
   }
   return status;
 }

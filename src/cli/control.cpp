@@ -1,6 +1,8 @@
 // cli/control.cpp — see control.hpp. Each request has a connection of its own; JSON is read and written here only.
 #include "cli/control.hpp"
 
+#include <algorithm>
+#include <cctype>
 #include <cstdio>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
@@ -110,14 +112,32 @@ Result<std::string> read_page(const Site& site, const std::string& path, const s
 }
 
 Error follow_stream(const Site& site, const std::string& host, const std::string& path,
-                    const std::function<bool(std::string_view)>& receive, http_client::Interruption& interruption) {
+                    const std::function<bool(std::string_view)>& receive, http_client::Interruption& interruption,
+                    const std::string& query) {
   constexpr std::chrono::seconds kSilence{25};  // the controller sends something every ten seconds
+  if (site.http_port == 0) return {Errc::einval, std::string(kApiDisabled)};
   const auto authorization = authorization_to_read(site, path);
-  if (!authorization) return authorization.error();
-  const auto answer = send_to(site, host, {.target = path, .authorization = *authorization, .on_stream = receive},
-                              kSilence, kPageMax, &interruption);
+  if (!authorization) return {Errc::access_denied, authorization.error().text};
+  const http_client::Request request{.target = path + query, .authorization = *authorization, .on_stream = receive};
+  const auto answer = send_to(site, host, request, kSilence, kPageMax, &interruption);
   if (!answer) return answer.error();
-  return {Errc::closed, answer->status == 200 ? "the controller closed the connection" : error_of(*answer)};
+  if (answer->status == 200) return {Errc::closed, "the controller closed the connection"};
+  constexpr int kRefusals[] = {400, 401, 403, 404, 431};
+  return {std::ranges::count(kRefusals, answer->status) != 0 ? Errc::einval : Errc::closed, error_of(*answer)};
+}
+
+std::string percent_encoded(std::string_view text) {
+  std::string out;
+  for (const char each : text) {
+    const auto byte = static_cast<unsigned char>(each);
+    out += std::isalnum(byte) != 0 ? std::string(1, each) : fmt::format("%{:02X}", byte);
+  }
+  return out;
+}
+
+Result<void> check_job_name(const std::string& name) {
+  if (!name.empty() && name.find_first_not_of("0123456789_+[],-:*") == name.npos) return {};
+  return fail(Errc::einval, "'{}' is not a valid job ID; use 12, or 12_3 or 12_[1-5] for array tasks", name);
 }
 
 Result<Fields> read_fields(const std::string& text) {

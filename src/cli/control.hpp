@@ -28,9 +28,16 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
 Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user,
                               http_client::Interruption* interruption = nullptr);
 
-/// Passes on a stream of one controller, in the user's name, while `receive` returns true. Returns why it ended.
+/// Passes on a stream of one controller, in the user's name, while `receive` returns true. Returns why it ended:
+/// einval, the request is refused for good; access_denied, no credential can be made; or any other error.
 Error follow_stream(const Site& site, const std::string& host, const std::string& path,
-                    const std::function<bool(std::string_view)>& receive, http_client::Interruption& interruption);
+                    const std::function<bool(std::string_view)>& receive, http_client::Interruption& interruption,
+                    const std::string& query = "");
+
+/// For a value in a query.
+std::string percent_encoded(std::string_view text);
+/// Whether it can name a job, an array or some of its tasks, and so be part of a path. Errors: einval.
+Result<void> check_job_name(const std::string& name);
 
 /// The members of a JSON object. Errors: corrupt.
 Result<Fields> read_fields(const std::string& json);

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kHelpWidth = 100, kHelpIndent = 26;
 
 constexpr std::pair<std::string_view, std::string_view> kCommandGroups[] = {
-    {"User commands", "explain,where,update,top,web"},
+    {"User commands", "explain,where,wait,rerun,update,top,web"},
     {"Monitoring commands", "status,health,nodes,scheduler,report,audit,inspect"},
     {"Administration commands", "config,accounts,drain,resume,cluster,federation,backup,upgrade,versions,migrate"},
     {"Testing commands", "local,simulate"},

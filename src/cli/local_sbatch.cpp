@@ -1,12 +1,18 @@
 // cli/local_sbatch.cpp — see local_sbatch.hpp. Source of the variables: sbatch(1) of Slurm 26.05.
 #include "cli/local_sbatch.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
+#include <iterator>
+#include <utility>
 
 #include "cli/processes.hpp"
 #include "cli/site.hpp"
 #include "cli/slurm_release.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/program.hpp"
 #include "exec/run_program.hpp"
 
@@ -30,9 +36,12 @@ bool yields_to_other_memory_option(std::string_view option, std::string_view giv
 LocalSbatch::LocalSbatch(const std::string& local_dir)
     : program_(find_program("sbatch", "").value_or("")), environment_(exec::environment_and({})) {
   const Result<std::string> conf = slurm_conf_path(local_dir);
-  if (local_dir.empty() || !conf) return;
+  // submit() may run in another directory.
+  std::error_code error;
+  if (!program_.empty()) program_ = std::filesystem::absolute(program_, error).string();
+  if ((local_dir.empty() && std::getenv("SLURM_CONF") == nullptr) || !conf) return;
   std::erase_if(environment_, [](const std::string& each) { return each.starts_with("SLURM_CONF="); });
-  environment_.push_back("SLURM_CONF=" + *conf);
+  environment_.push_back("SLURM_CONF=" + std::filesystem::absolute(*conf, error).string());
 }
 
 std::string LocalSbatch::release() const { return release_of_program(program_, environment_); }
@@ -52,6 +61,33 @@ LocalSbatch::Errors LocalSbatch::test(const std::vector<std::string>& arguments,
     return {.controller = line_from(at + kOfController.size())};
   const std::size_t error = std::min(output.find("sbatch: error"), output.find("sbatch: fatal"));
   return {.own = line_from(error == std::string::npos ? 0 : error)};
+}
+
+Result<std::string> LocalSbatch::submit(const std::vector<std::string>& arguments, std::string_view script,
+                                        std::vector<std::string> environment) const {
+  constexpr std::size_t kOutputBytesMax = 4096;
+  if (program_.empty()) return fail(Errc::io, "sbatch is not in PATH, and a purged job needs it");
+  const auto finds_cluster = [](const std::string& each) {
+    return each.starts_with("SLURM_CONF=") || each.starts_with("SLURM_CONF_SERVER=") || each.starts_with("SLURM_JWT=");
+  };
+  std::erase_if(environment,
+                [&](const std::string& each) { return finds_cluster(each) || each.starts_with("SBATCH_WAIT="); });
+  std::ranges::copy_if(environment_, std::back_inserter(environment), finds_cluster);
+  std::vector<std::string> argv{program_, "--parsable"};
+  argv.insert(argv.end(), arguments.begin(), arguments.end());
+  FLURM_TRY(const exec::Fd input, exec::sealed_file("script", script));
+  FLURM_TRY(const exec::Fd output, exec::memory_file("sbatch"));
+  FLURM_TRY(const exec::EndedProgram ended, exec::run_program({.program = program_,
+                                                               .argv = std::move(argv),
+                                                               .env = std::move(environment),
+                                                               .stdin_fd = input.get(),
+                                                               .stdout_fd = output.get(),
+                                                               .stderr_fd = STDERR_FILENO}));
+  const std::string printed = exec::script_output(output, kOutputBytesMax);
+  std::string id = printed.substr(0, printed.find_first_not_of("0123456789"));
+  if (ended.wait_status != 0) return fail(Errc::error, "sbatch has rejected the job");
+  if (id.empty()) return fail(Errc::error, "sbatch has printed no job ID; see squeue for a new, held job");
+  return id;
 }
 
 std::vector<std::string> sbatch_options_of_environment(std::string_view given) {

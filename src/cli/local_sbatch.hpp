@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.hpp"
+
 namespace flurm::cli {
 
 class LocalSbatch {
@@ -21,6 +23,10 @@ class LocalSbatch {
   };
   /// Runs `sbatch --test-only`, which submits nothing.
   Errors test(const std::vector<std::string>& arguments, bool has_script) const;
+  /// Submits `script` with `environment`, in which only what finds the cluster is replaced by ours. Returns the job's
+  /// ID. The messages of sbatch go to our standard error.
+  Result<std::string> submit(const std::vector<std::string>& arguments, std::string_view script,
+                             std::vector<std::string> environment) const;
 
  private:
   std::string program_;

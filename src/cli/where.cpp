@@ -1,10 +1,10 @@
 // cli/where.cpp — see where.hpp.
 #include "cli/where.hpp"
 
-#include <cctype>
 #include <filesystem>
 #include <optional>
 
+#include "cli/control.hpp"
 #include "cli/local_sbatch.hpp"
 #include "conf/retry_options.hpp"
 #include "exec/fd.hpp"
@@ -42,15 +42,6 @@ std::string quoted_word(std::string_view word) {
   std::string out = "'";
   for (const char each : word) out += each == '\'' ? R"('"'"')" : each == '\n' ? " " : std::string(1, each);
   return out + "' ";
-}
-
-std::string percent_encoded(std::string_view text) {
-  std::string out;
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    out += std::isalnum(byte) != 0 ? std::string(1, each) : fmt::format("%{:02X}", byte);
-  }
-  return out;
 }
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "http_api/sign_in.hpp"
 #include "http_api/slurm_requests.hpp"
 #include "http_api/trends.hpp"
+#include "http_api/waits.hpp"
 #include "io/clock.hpp"
 #include "leader/accounting/accounting_link.hpp"
 #include "replica/leader_proxy.hpp"
@@ -155,6 +156,7 @@ class Api::Routes {
     privacy_worker_.stop();
     if (trends_) trends_->save();
     feed_.stop();
+    waits_.stop();
   }
 
  private:
@@ -173,7 +175,8 @@ class Api::Routes {
     past_job,
     events,
     order,
-    query
+    query,
+    wait
   };
   using Make = http::Response (*)(Routes&, const Asked&);
   struct Route {
@@ -212,6 +215,8 @@ class Api::Routes {
         {"/api/jobs/{job}/hold", manage_job, present, Kind::order, nullptr, change_job},
         {"/api/jobs/{job}/release", manage_job, present, Kind::order, nullptr, change_job},
         {"/api/jobs/{job}/retry-options", manage_job, present, Kind::order, nullptr, change_retry_options},
+        {"/api/jobs/{job}/rerun", manage_job, present, Kind::order, nullptr, nullptr, &JobQuestions::rerun},
+        {"/api/wait", view_job, history, Kind::wait},
         {"/api/priorities", view_job, present, Kind::list, priorities},
         {"/api/history", view_past_job, present, Kind::accounting, past_jobs},
         {"/api/history/{job}", view_past_job, present, Kind::past_job, past_job},
@@ -287,6 +292,7 @@ class Api::Routes {
     }
     if (route.kind == Kind::events) co_return feed_.open(asked);
     asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
+    if (route.kind == Kind::wait) co_return waits_.open(asked);
     // Other explanations do not wait for the accounting daemon.
     if (route.question == &JobQuestions::explain && !asked.viewer.is_operator() && may_name_past_jobs(asked)) {
       co_await add_accounting_privacy(asked);
@@ -425,7 +431,8 @@ class Api::Routes {
   std::function<ProcessFacts()> facts_;
   std::uint64_t refused_ = 0;
   // By Kind.
-  Places places_[10] = {{32, 128}, {8, 64}, {8, 64}, {2, 64}, {2, 64}, {3, 32}, {3, 32}, {16, 512}, {8, 64}, {8, 64}};
+  Places places_[11] = {{32, 128}, {8, 64},   {8, 64}, {2, 64}, {2, 64},    {3, 32},
+                        {3, 32},   {16, 512}, {8, 64}, {8, 64}, {256, 2048}};
   Census census_;                 // the monitoring worker's
   std::optional<Trends> trends_;  // the same
   Feed feed_{controller_};
@@ -439,6 +446,7 @@ class Api::Routes {
                              {controller_.loop, {1, 3}}};
   JobQuestions questions_{controller_, accounting_, workers_for(Kind::explanation), workers_for(Kind::forecast),
                           workers_for(Kind::past_job)};
+  Waits waits_{controller_, accounting_, workers_for(Kind::past_job)};
 };
 
 Api::Api(ctld::Controller& controller, std::function<ProcessFacts()> facts)

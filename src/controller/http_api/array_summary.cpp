@@ -3,21 +3,34 @@
 
 #include "conf/lines.hpp"
 #include "http_api/job_end.hpp"
+#include "http_api/job_records.hpp"
 #include "http_api/job_request.hpp"
+#include "recovery/rerun.hpp"
+#include "state/jobs/purged_tasks.hpp"
 
 namespace flurm::api {
 
 ArraySummary::ArraySummary(const State& state, const Viewer& viewer, JobId array)
     : state_(state), viewer_(viewer), array_(array) {
-  for (const model::Job* task : state.with_array(array)) {
-    if (!task || !task->array || task->array->array_job != array || !viewer.sees(*task)) continue;
+  const model::Job* own = state.first_of_array(array);
+  has_purged_ = own && viewer.may(Action::view_past_job, *own);
+  for (const auto& task : records_with_purged(state, viewer, {.id = array})) {
+    if (!task->array || task->array->array_job != array) continue;
     submitted_ = std::max<std::uint64_t>(submitted_, task->array->task_count);
+    // Accounting may know more of a task that has only a result.
+    if (task->state.ended() && recovery::end_cause(*task) == model::Outcome::none) continue;
     add(*task);
   }
 }
 
 void ArraySummary::add_past(const model::Job& task) {
-  if (task.array && task.array->array_job == array_ && !state_.job(task.id)) add(task);
+  if (!task.array || task.array->array_job != array_ || state_.job(task.id)) return;
+  const model::TaskSet& several = task.array->pending;
+  const std::uint32_t number = several.empty() ? task.array->task : several.first();
+  const std::optional<state::TaskResult> result = state::result_of_task(state_, array_, number);
+  const bool is_counted = result && has_purged_ &&
+                          (result != state::TaskResult::failed || state::failed_task(state_, array_, number));
+  if (!is_counted && !state_.array_task(array_, number)) add(task);
 }
 
 void ArraySummary::add(const model::Job& task) {
@@ -26,20 +39,12 @@ void ArraySummary::add(const model::Job& task) {
   states_[model::job_state_name({task.state.base, 0})] += task.pending_count();
   if (!has_failed(task) || task.array->task == kNoVal32) return;
   failed_.push_back(task.array->task);
+  groups_.add(task);
   if (!first_failed_ || task.array->task < first_failed_->array->task) first_failed_ = task;
 }
 
-/// As sbatch --array takes them.
-std::string ArraySummary::failed_tasks() const {
-  std::vector<std::uint32_t> tasks = failed_;
-  std::ranges::sort(tasks);
-  std::string text;
-  for (std::size_t first = 0, last = 0; first < tasks.size(); first = ++last) {
-    while (last + 1 < tasks.size() && tasks[last + 1] <= tasks[last] + 1) ++last;
-    text += fmt::format("{}{}", text.empty() ? "" : ",", tasks[first]);
-    if (tasks[last] != tasks[first]) text += fmt::format("-{}", tasks[last]);
-  }
-  return text;
+std::string ArraySummary::rerun() const {
+  return rerun_command(state_, viewer_, *first_failed_, std::to_string(array_.v), groups_.causes());
 }
 
 std::string ArraySummary::first_failure() const {
@@ -64,9 +69,11 @@ Json ArraySummary::json() const {
       .set("summary", sentence())
       .set("tasks", states)
       .set("unrecorded_tasks", submitted_ - std::min(submitted_, counted_))
-      .set("failed_tasks", failed_tasks());
-  if (first_failed_)
-    out.set("first_failure", Json::object().set("job", job_json(state_, *first_failed_)).set("text", first_failure()));
+      .set("failed_tasks", state::task_list_text(failed_));
+  groups_.add_to(out);
+  if (!first_failed_) return out;
+  out.set("first_failure", Json::object().set("job", job_json(state_, *first_failed_)).set("text", first_failure()));
+  if (const std::string command = rerun(); !command.empty()) out.set("rerun", command);
   return out;
 }
 
@@ -74,12 +81,15 @@ std::string ArraySummary::text() const {
   constexpr std::size_t kListBytesMax = 2000;
   std::string text = printable(sentence()) + "\n";
   if (!first_failed_) return text;
-  std::string list = failed_tasks();
+  std::string list = state::task_list_text(failed_);
   if (list.size() > kListBytesMax) list = list.substr(0, list.rfind(',', kListBytesMax)) + ",... (--json has all)";
   text += "\nFailed tasks\n  " + list + "\n" +
           printable(fmt::format("  {}: {}", job_label(*first_failed_), first_failure())) + "\n";
   const std::string output = output_path(*first_failed_, first_failed_->request->std_out);
-  return output.empty() ? text : text + printable("  Output: " + output) + "\n";
+  if (!output.empty()) text += printable("  Output: " + output) + "\n";
+  text += groups_.text();
+  const std::string command = rerun();
+  return command.empty() ? text : text + "\nTo run the failed tasks again\n  " + command + "\n";
 }
 
 }  // namespace flurm::api

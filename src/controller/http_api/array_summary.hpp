@@ -1,17 +1,18 @@
 // http_api/array_summary.hpp — how the tasks of a job array are doing. Any thread.
 #pragma once
+#include "http_api/failure_groups.hpp"
 #include "http_api/records.hpp"
 
 namespace flurm::api {
 
 class ArraySummary {
  public:
-  /// With the records in the queue that the viewer may see.
+  /// With the records in the queue and the results of purged tasks, as far as the viewer may see them.
   ArraySummary(const State& state, const Viewer& viewer, JobId array);
 
-  /// Whether the queue has all tasks.
+  /// Whether it has all tasks.
   bool is_complete() const { return submitted_ != 0 && counted_ >= submitted_; }
-  /// A record of accounting; one that the queue has too is left out.
+  /// A record of accounting; one that has been counted is left out.
   void add_past(const model::Job& task);
   bool empty() const { return counted_ == 0; }
   /// Unless it is empty().
@@ -25,7 +26,7 @@ class ArraySummary {
 
  private:
   void add(const model::Job& task);
-  std::string failed_tasks() const;
+  std::string rerun() const;
   std::string first_failure() const;
 
   const State& state_;
@@ -36,6 +37,8 @@ class ArraySummary {
   std::map<std::string_view, std::uint64_t> states_;
   std::vector<std::uint32_t> failed_;
   std::optional<model::Job> first_failed_;
+  FailureGroups groups_;
+  bool has_purged_ = false;  ///< the results of purged tasks have been counted
 };
 
 }  // namespace flurm::api

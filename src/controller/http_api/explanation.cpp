@@ -5,6 +5,7 @@
 #include "http_api/attempts.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/expected_start.hpp"
+#include "http_api/failure_groups.hpp"
 #include "http_api/job_end.hpp"
 #include "http_api/job_request.hpp"
 #include "http_api/other_qos.hpp"
@@ -12,6 +13,7 @@
 #include "http_api/usage_review.hpp"
 #include "leader/scheduler.hpp"
 #include "model/dependency.hpp"
+#include "recovery/rerun.hpp"
 #include "sched/types/explain.hpp"
 #include "state/jobs/retries.hpp"
 
@@ -105,6 +107,7 @@ class Explainer {
       out_.text += "\nCause\n";
       say("  " + failure->text);
     }
+    if (!array_ && has_failed(job_)) add_rerun();
     if (const std::string text = step_failure_of(job_); !text.empty()) {
       out_.json.set("step_failure", text);
       out_.text += "\nSteps\n";
@@ -140,6 +143,15 @@ class Explainer {
   std::optional<Failure> shown_failure(const RunDetails& details) const {
     if (array_ && array_->first_failed()) return cause_of_end(state_, viewer_, *array_->first_failed());
     return cause_of_end(state_, viewer_, job_, details.canceller);
+  }
+
+  void add_rerun() {
+    const std::string name = job_.het ? std::to_string(job_.het->leader().v) : job_label(job_);
+    const std::string command = rerun_command(state_, viewer_, job_, name, {recovery::end_cause(job_)});
+    if (command.empty()) return;
+    out_.json.set("rerun", command);
+    out_.text += "\nTo run it again\n";
+    say("  " + command);
   }
 
   void add_wait(const Error& wait) {

@@ -2,6 +2,7 @@
 #pragma once
 #include "http_api/array_summary.hpp"
 #include "http_api/past_job.hpp"
+#include "http_api/rerun.hpp"
 #include "http_api/worker_group.hpp"
 
 namespace flurm::api {
@@ -15,13 +16,15 @@ class JobQuestions {
         accounting_(accounting),
         explaining_(explaining),
         forecasting_(forecasting),
-        past_jobs_(past_jobs) {}
+        past_jobs_(past_jobs),
+        reruns_(controller, accounting, explaining, past_jobs) {}
 
   io::Task<http::Response> explain(const Asked& asked);
   io::Task<http::Response> explain_all(const Asked& asked);
   io::Task<http::Response> where(const Asked& asked);
   io::Task<http::Response> past_output(const Asked& asked);
   io::Task<http::Response> past_script(const Asked& asked);
+  io::Task<http::Response> rerun(const Asked& asked) { return reruns_.answer(asked); }
 
  private:
   io::Task<Result<Report>> explain_one(const Asked& asked, const ArraySummary* array);
@@ -32,6 +35,7 @@ class JobQuestions {
   ctld::Controller& controller_;
   AccountingAccess& accounting_;
   WorkerGroup &explaining_, &forecasting_, &past_jobs_;
+  Reruns reruns_;
 };
 
 /// Of a job in the queue. Any thread.

@@ -135,6 +135,9 @@ model::Job job_of_record(const State& state, UserNames& names, const wire::JobRe
   }
   if (record.het_job_id != 0) job.het = model::HetPart{record.het_job_offset, {JobId{record.het_job_id}}};
   job.state = recorded_state(record.state);
+  const bool has_stalled = job.state.base == model::JobBase::failed &&
+                           record.state_reason_prev == static_cast<std::uint32_t>(model::JobReason::inactive_limit);
+  if (has_stalled) job.reason = model::JobReason::inactive_limit;
   job.priority = record.priority;
   job.time_limit = record.timelimit;
   job.partition = record.partition;

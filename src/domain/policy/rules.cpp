@@ -77,7 +77,7 @@ constexpr auto kRules = std::to_array<Rule>({
     {read_stored_script, "read a script or an environment with `sacct`", operator_, kOwner | kCoordinator},
     {read_output, "read a job's output through the API", nobody, kOwner},
     {manage_job,
-     "cancel, signal, hold, requeue or update a job; a coordinator moves it only between their own accounts", operator_,
+     "cancel, signal, hold, requeue, rerun or update a job; a coordinator moves it only between their own accounts", operator_,
      kOwner | kCoordinator},
     {suspend_job, "suspend or resume it", operator_, kCoordinator},
     {change_job_paths, "change its input, output or working directory, or a name that can enter a path", daemon,

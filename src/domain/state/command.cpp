@@ -349,6 +349,26 @@ void fields(codec::Archive& ar, SetRetryOptions& c) {
   maybe(ar, "continuations", c.options.continuations);
 }
 
+void fields(codec::Archive& ar, RerunJobs::Group& c) {
+  ar("jobs", c.jobs);
+  ar("tasks", c.tasks);
+  ar("update", c.update);
+}
+
+void fields(codec::Archive& ar, RerunJobs::Replaced& c) {
+  ar("job", c.job);
+  ar("succeeded", c.succeeded);
+  ar("failed", c.failed);
+  ar("failures", c.failures);
+}
+
+void fields(codec::Archive& ar, RerunJobs& c) {
+  ar("job", c.job);
+  ar("groups", c.groups);
+  maybe(ar, "replaced", c.replaced);
+  ar("dependents", c.dependents);
+}
+
 void fields(codec::Archive& ar, JobStalled& c) {
   ar("job", c.job);
   ar("restart_count", c.restart_count);

@@ -27,7 +27,7 @@
 #include "state/cluster/config_history.hpp"
 #include "state/cluster/lineage.hpp"
 #include "state/cluster/migration.hpp"
-#include "state/jobs/rerun.hpp"
+#include "state/jobs/task_results.hpp"
 #include "state/nodes/gpu_service.hpp"
 #include "state/session.hpp"
 #include "state/cluster/sign_ins.hpp"
@@ -619,6 +619,26 @@ struct RetryChecked {
 struct SetRetryOptions {
   std::vector<Target> targets;
   conf::RetryOptions options;
+};
+
+/// flurm rerun: finished jobs run again at once, all of them or none.
+struct RerunJobs {
+  /// Jobs with the same request.
+  struct Group {
+    std::vector<JobId> jobs;
+    model::TaskSet tasks;  // of the array, with a record of their own or purged
+    UpdateJobs update;     // its targets are ignored
+  };
+  /// A purged job, of which `job` is a new, held submission. That is released, and dependencies then name it.
+  struct Replaced {
+    JobId job;
+    model::TaskSet succeeded, failed;  // the tasks that were not submitted again
+    std::vector<FailedTask> failures;  // of some of the failed ones
+  };
+  JobId job;  // or its array, or the leader of its heterogeneous job
+  std::vector<Group> groups;
+  std::optional<Replaced> replaced;
+  std::vector<JobId> dependents;  // cancelled for their dependencies; each comes after those that it waits for
 };
 
 /// A run has made no progress for its stall timeout. The job gets its --signal, and ends if the time for that is over.

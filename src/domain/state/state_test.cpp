@@ -447,6 +447,11 @@ TEST(State, invariants_hold_under_random_commands) {
           break;
         case 10:
           command = RequeueJobs{.targets = {{.job = some, .tasks = {}}}};
+          if (step % 3 == 0 && w.state.follows(Rule::keeps_failed_tasks)) {
+            RerunJobs::Group group{.jobs = {some}};
+            if (step % 2 == 0) group = {.tasks = *model::TaskSet::parse(std::to_string(step % 5), 100)};
+            command = RerunJobs{.job = some, .groups = {group}};
+          }
           break;
         case 11:
           if (random() % 2) {

@@ -160,13 +160,12 @@ class OtherSites(unittest.TestCase):
                      60, "the cause")
 
     def test_an_array_whose_first_tasks_were_purged(self):
-        for site, purged in ((WithAccounting, "2 completed, 2 failed, 1 pending"),
-                             (Configured, "1 pending, 4 no longer on record")):
+        for site in WithAccounting, Configured:
             with self.subTest(site), site("MinJobAge=2", release=RELEASE) as c:
                 array = c.submit("-H", "-a1-5", script="exit $(( SLURM_ARRAY_TASK_ID / 2 == 1 ? 7 : 0 ))")
                 c.run("scontrol", "release", array + "_[1-4]")
                 wait_for(lambda: len(c.squeue("%i", "-tall")) == 1, 60, "the purge")
-                wait_for(lambda: f"has 5 tasks: {purged}." in text(c, array), 30, "the summary")
+                wait_for(lambda: "has 5 tasks: 2 completed, 2 failed, 1 pending." in text(c, array), 30, "the summary")
                 if site is Configured:
                     continue
                 c.run("scontrol", "release", array)

@@ -29,6 +29,7 @@ std::string action_of(const Command& command) {
                  },
                  [](const RequeueJobs&) { return "job.requeue"; },
                  [](const SetRetryOptions&) { return "job.update"; },
+                 [](const RerunJobs&) { return "job.rerun"; },
                  [](const SuspendJobs& c) { return c.resume ? "job.resume" : "job.suspend"; },
                  [](const TopJobs&) { return "job.top"; },
                  [](const RemoveSiblingJob&) { return "job.cancel_sibling"; },
@@ -77,6 +78,9 @@ class Targets {
     add_job(c.job, {{"sibling", state_.federation.names(model::cluster_bit(c.cluster)), ""}});
   }
   void operator()(const ReleaseJobLock& c) { add_job(c.job, {}); }
+  void operator()(const RerunJobs& c) {
+    if (c.replaced) add_job(c.job, {{"replaces", "", std::to_string(c.replaced->job.v)}});
+  }
   void operator()(const UpdateNodes& c) { add_unchanged_nodes(c.nodes); }
   void operator()(const RebootNodes& c) { add_unchanged_nodes(c.nodes); }
   void operator()(const PutPartition& c) { add_unchanged(Kind::partition, c.partition.name); }

@@ -9,33 +9,39 @@
 
 namespace flurm::state {
 
-void requeue_ended(ClusterState& state, JobId id, bool keeps_end) {
+void requeue_ended(ClusterState& state, JobId id, bool keeps_end, Restart restart) {
   const model::Job& job = *state.job(id);
   mail_requeue(state, job);
   // What has this flag is not reported as having ended once more.
   if (keeps_end && job.state.finished())
     edit_job(state, id, [](model::Job& changed) { changed.state.flags |= model::job_flag::requeue; });
   edit_job(state, id, [&](model::Job& changed) {
+    if (!changed.state.completing()) return restart_ended(state, changed, restart);
     changed.cancelled_by = kNoVal32;
-    if (changed.state.completing()) {  // starts over when its nodes have cleaned up
-      changed.state = {model::JobBase::pending, model::job_flag::completing | model::job_flag::requeue};
-      return;
-    }
-    if (changed.priority != 0) {
-      changed.reason = model::JobReason::none;
-      changed.state_desc.clear();
-    }
-    start_over(state, changed);
+    // It starts over when its nodes have cleaned up.
+    changed.state = {model::JobBase::pending, model::job_flag::completing | model::job_flag::requeue};
   });
 }
 
-void revive_dependencies(ClusterState& state, const std::set<JobId>& requeued) {
+void restart_ended(const ClusterState& state, model::Job& job, Restart restart) {
+  job.cancelled_by = kNoVal32;
+  if (job.priority != 0) {
+    job.reason = model::JobReason::none;
+    job.state_desc.clear();
+  }
+  start_over(state, job, restart);
+}
+
+std::vector<JobId> revive_dependencies(ClusterState& state, const std::set<JobId>& requeued, Revive which) {
   using model::Dependency;
-  if (requeued.empty() || !state.follows(Rule::revives_dependencies)) return;
+  std::vector<JobId> changed;
+  if (requeued.empty() || !state.follows(Rule::revives_dependencies)) return changed;
   PersistentMap(state.dependent).for_each([&](std::uint64_t, const auto& before) {
     const auto revives = [&](const Dependency& each) {
-      return each.state == Dependency::State::failed && each.type != Dependency::Type::expand &&
-             requeued.contains(each.job) && test_dependency(state, *before, each) == Dependency::State::unfulfilled;
+      const bool is_settled = each.state == Dependency::State::failed ||
+                              (each.state == Dependency::State::fulfilled && which == Revive::also_fulfilled);
+      return is_settled && each.type != Dependency::Type::expand && requeued.contains(each.job) &&
+             test_dependency(state, *before, each) == Dependency::State::unfulfilled;
     };
     if (std::ranges::none_of(before->dependencies, revives)) return true;
     edit_job(state, before->id, [&](model::Job& job) {
@@ -43,8 +49,10 @@ void revive_dependencies(ClusterState& state, const std::set<JobId>& requeued) {
         if (revives(each)) each.state = Dependency::State::unfulfilled;
     });
     state.dependencies_stale = true;
+    changed.push_back(before->id);
     return true;
   });
+  return changed;
 }
 
 }  // namespace flurm::state

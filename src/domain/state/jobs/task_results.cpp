@@ -3,8 +3,11 @@
 
 #include <bit>
 #include <map>
+#include <memory>
+#include <utility>
 
 #include "codec/archive.hpp"
+#include "model/format.hpp"
 #include "state/cluster_state.hpp"
 #include "state/rules.hpp"
 
@@ -15,6 +18,11 @@ constexpr std::uint32_t kTasksPerEntry = 64, kResultShift = 28, kEntryMask = (1U
 
 constexpr std::uint64_t results_key(JobId array, TaskResult result, std::uint32_t task) {
   return std::uint64_t{array.v} << 32 | static_cast<std::uint64_t>(result) << kResultShift | task / kTasksPerEntry;
+}
+
+/// After the keys of all results.
+constexpr std::uint64_t failed_task_key(JobId array, std::uint32_t task) {
+  return std::uint64_t{array.v} << 32 | std::uint64_t{3} << kResultShift | (task & kEntryMask);
 }
 
 constexpr std::uint64_t task_bit(std::uint32_t task) { return std::uint64_t{1} << task % kTasksPerEntry; }
@@ -37,6 +45,28 @@ void erase_results(ClusterState& state, JobId array) {
 void fields(codec::Archive& ar, TaskResults& results) {
   ar("key", results.key);
   ar("tasks", results.tasks);
+  ar("failed", codec::present_bool(results.failed), codec::since(model::kSafeDefaults));
+}
+
+void fields(codec::Archive& ar, FailedTask& task) {
+  ar("id", task.job.id);
+  model::progress_fields(ar, task.job);
+  ar("pn_min_memory", task.pn_min_memory);
+  ar("mem_per_tres", task.mem_per_tres);
+  ar("requested_time_limit", task.time_limit);
+}
+
+FailedTask as_failed_task(model::Job job) {
+  const auto request = std::exchange(job.request, nullptr);
+  job.payload.reset();
+  if (job.allocation) {  // the IDs of its nodes may be given to others
+    model::Allocation allocation{.nodes = job.allocation->nodes};
+    for (const model::NodeShare& share : job.allocation->shares)
+      allocation.shares.push_back(
+          {.node = kNoVal32, .cpus = share.cpus, .memory_mib = share.memory_mib, .gres = share.gres});
+    job.allocation = std::make_shared<const model::Allocation>(std::move(allocation));
+  }
+  return {std::move(job), request->pn_min_memory, request->mem_per_tres.str(), request->time_limit};
 }
 
 void note_purged(ClusterState& state, const model::Job& job) {
@@ -46,22 +76,67 @@ void note_purged(ClusterState& state, const model::Job& job) {
   if (job.array->task == kNoVal32) return;
   const TaskResult result = progress_of(job).good ? TaskResult::succeeded : TaskResult::failed;
   add_results(state, results_key(array, result, job.array->task), task_bit(job.array->task));
+  if (result == TaskResult::failed && state.follows(Rule::keeps_failed_tasks))
+    keep_failed_task(state, array, as_failed_task(job));
 }
 
 void note_finished(ClusterState& state, const model::Job& job) {
   const bool is_bulk = job.array && job.array->task == kNoVal32 && job.array->array_job != job.id;
   if (!is_bulk || !state.follows(Rule::keeps_task_results) || !state.first_of_array(job.array->array_job)) return;
+  note_results(state, job.array->array_job, job.array->pending, TaskResult::cancelled_in_bulk);
+}
+
+void note_results(ClusterState& state, JobId array, const model::TaskSet& tasks, TaskResult result) {
   std::map<std::uint64_t, std::uint64_t> entries;
-  for (const model::TaskSet::Range& range : job.array->pending.ranges())
+  for (const model::TaskSet::Range& range : tasks.ranges())
     for (std::uint64_t each = range.first; each <= range.last; each += range.step) {
       const auto task = static_cast<std::uint32_t>(each);
-      entries[results_key(job.array->array_job, TaskResult::cancelled_in_bulk, task)] |= task_bit(task);
+      entries[results_key(array, result, task)] |= task_bit(task);
     }
-  for (const auto& [key, tasks] : entries) add_results(state, key, tasks);
+  for (const auto& [key, bits] : entries) add_results(state, key, bits);
 }
 
 void note_failure_of_unknown_task(ClusterState& state, JobId array) {
-  if (state.follows(Rule::keeps_task_results)) add_results(state, results_key(array, TaskResult::failed, 0), 0);
+  // A rerun must not remove this entry together with the results of real tasks.
+  const std::uint32_t task = state.follows(Rule::keeps_failed_tasks) ? kNoVal32 : 0;
+  if (state.follows(Rule::keeps_task_results)) add_results(state, results_key(array, TaskResult::failed, task), 0);
+}
+
+void keep_failed_task(ClusterState& state, JobId array, FailedTask task) {
+  constexpr std::size_t kEntriesMax = 100'000;
+  if (state.task_results.size() >= kEntriesMax) return;
+  TaskResults entry{.key = failed_task_key(array, task.job.array->task)};
+  entry.failed = std::move(task);
+  const std::uint64_t key = entry.key;
+  state.task_results.set(key, std::make_shared<const TaskResults>(std::move(entry)));
+}
+
+void forget_result(ClusterState& state, JobId array, std::uint32_t task) {
+  const std::optional<TaskResult> result = result_of_task(state, array, task);
+  if (!result) return;
+  const std::uint64_t key = results_key(array, *result, task);
+  const std::uint64_t others = state.task_results.find(key)->tasks & ~task_bit(task);
+  state.task_results.erase(key);
+  if (others != 0) add_results(state, key, others);
+  state.task_results.erase(failed_task_key(array, task));
+}
+
+const FailedTask* failed_task(const ClusterState& state, JobId array, std::uint32_t task) {
+  const TaskResults* entry = state.task_results.find(failed_task_key(array, task));
+  return entry && entry->failed ? &*entry->failed : nullptr;
+}
+
+std::vector<std::uint32_t> tasks_with_result(const ClusterState& state, JobId array, TaskResult result) {
+  std::vector<std::uint32_t> found;
+  const std::uint64_t begin = results_key(array, result, 0);
+  state.task_results.for_each_from(begin, [&](std::uint64_t key, const auto& entry) {
+    if (key > (begin | kEntryMask)) return false;
+    const auto first = static_cast<std::uint32_t>(key & kEntryMask) * kTasksPerEntry;
+    for (std::uint64_t left = entry->tasks; left != 0; left &= left - 1)
+      found.push_back(first + static_cast<std::uint32_t>(std::countr_zero(left)));
+    return true;
+  });
+  return found;
 }
 
 std::optional<TaskResult> result_of_task(const ClusterState& state, JobId array, std::uint32_t task) {
@@ -83,16 +158,9 @@ bool has_failed_task(const ClusterState& state, JobId array) {
 
 std::vector<std::uint32_t> purged_among(const ClusterState& state, JobId array, const model::TaskSet& tasks) {
   std::vector<std::uint32_t> found;
-  const std::uint64_t end = results_key(array, TaskResult::cancelled_in_bulk, 0);
-  const auto add = [&](std::uint64_t key, const auto& entry) {
-    if (key >= end) return false;
-    const auto first = static_cast<std::uint32_t>(key & kEntryMask) * kTasksPerEntry;
-    for (std::uint64_t left = entry->tasks; left != 0; left &= left - 1)
-      if (const auto task = first + static_cast<std::uint32_t>(std::countr_zero(left)); tasks.contains(task))
-        found.push_back(task);
-    return true;
-  };
-  state.task_results.for_each_from(results_key(array, TaskResult::succeeded, 0), add);
+  for (const TaskResult result : {TaskResult::succeeded, TaskResult::failed})
+    for (const std::uint32_t task : tasks_with_result(state, array, result))
+      if (tasks.contains(task)) found.push_back(task);
   return found;
 }
 

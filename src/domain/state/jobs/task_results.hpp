@@ -1,12 +1,15 @@
 // state/jobs/task_results.hpp — how those tasks of an array ended that have no record, so that dependencies outlive a
 // purge.
 //
-// The results of an array are kept until its last record is purged. They take about a bit per task.
+// The results of an array are kept until its last record is purged. They take about a bit per task. Of a task that did
+// not succeed, the progress is kept too, for `flurm explain` and `flurm rerun`.
 #pragma once
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
+#include "base/boxed.hpp"
 #include "model/job.hpp"
 
 namespace flurm::state {
@@ -19,9 +22,20 @@ enum class TaskResult : std::uint8_t {
   cancelled_in_bulk,  ///< with so many others that they share one record
 };
 
-/// Up to 64 neighbouring tasks of one array, with the same result.
+/// A purged task. Its script and the rest of its request are those of its array.
+struct FailedTask {
+  model::Job job;  ///< without request and payload
+  std::uint64_t pn_min_memory = kNoVal64;
+  std::string mem_per_tres;
+  std::uint32_t time_limit = kNoVal32;
+};
+void fields(codec::Archive& ar, FailedTask& task);
+FailedTask as_failed_task(model::Job job);
+
+/// Up to 64 neighbouring tasks of one array, with the same result; or one failed task.
 struct TaskResults {
   std::uint64_t key = 0, tasks = 0;
+  Boxed<FailedTask> failed{};
 };
 void fields(codec::Archive& ar, TaskResults& results);
 
@@ -31,7 +45,17 @@ void note_purged(ClusterState& state, const model::Job& job);
 void note_finished(ClusterState& state, const model::Job& job);
 /// slurmctld only knows that some task has failed.
 void note_failure_of_unknown_task(ClusterState& state, JobId array);
+/// For tasks that an earlier array has run.
+void note_results(ClusterState& state, JobId array, const model::TaskSet& tasks, TaskResult result);
+/// The task must have the result `failed`. Nothing is kept while the results of all arrays have 100,000 entries.
+void keep_failed_task(ClusterState& state, JobId array, FailedTask task);
+/// The task gets a record again.
+void forget_result(ClusterState& state, JobId array, std::uint32_t task);
 
+/// Null if only the task's result is known, or nothing.
+const FailedTask* failed_task(const ClusterState& state, JobId array, std::uint32_t task);
+/// In ascending order.
+std::vector<std::uint32_t> tasks_with_result(const ClusterState& state, JobId array, TaskResult result);
 std::optional<TaskResult> result_of_task(const ClusterState& state, JobId array, std::uint32_t task);
 /// Whether a task without a record did not succeed.
 bool has_failed_task(const ClusterState& state, JobId array);
