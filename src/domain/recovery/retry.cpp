@@ -5,6 +5,7 @@
 
 #include "base/numbers.hpp"
 #include "model/job_defaults.hpp"
+#include "recovery/rerun.hpp"
 
 namespace flurm::recovery {
 namespace {
@@ -47,11 +48,9 @@ bool retries_on(const model::JobRequest& request, Outcome outcome) {
 }
 
 bool retries_exit_code(const model::Job& job) {
-  constexpr std::uint32_t kAfterSignal = 128;
   if (job.request->retry_exit_codes.empty()) return true;
-  const std::uint32_t signal = job.exit_code & 0x7f;
   const auto codes = model::TaskSet::parse(job.request->retry_exit_codes.str(), 0xff);
-  return codes && codes->contains(signal != 0 ? kAfterSignal + signal : job.exit_code >> 8 & 0xff);
+  return codes && codes->contains(shell_exit_code(job.exit_code));
 }
 
 bool continues_on(const model::JobRequest& request, Outcome outcome) {
