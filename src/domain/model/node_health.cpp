@@ -15,6 +15,18 @@ std::string_view event_name(NodeHealth::Event::Kind kind) {
   return kNames[index < kNames.size() ? index : 0];
 }
 
+const GpuHealth* NodeHealth::find_gpu(std::uint32_t number) const {
+  const auto found = std::ranges::find(gpus, number, &GpuHealth::number);
+  return found == gpus.end() ? nullptr : &*found;
+}
+
+GpuHealth& NodeHealth::edit_gpu(std::uint32_t number) {
+  auto place = std::ranges::lower_bound(gpus, number, {}, &GpuHealth::number);
+  if (place == gpus.end() || place->number != number) place = gpus.emplace(place);
+  place->number = number;
+  return *place;
+}
+
 JobId array_id_of(const Job& job) { return job.array ? job.array->array_job : JobId{}; }
 
 TimeS retry_paused_until(const Job& job) {
@@ -34,6 +46,22 @@ void fields(codec::Archive& ar, NodeHealth::Event& event) {
   ar("time", event.time);
   ar("kind", event.kind);
   ar("text", event.text);
+  ar("gpu", event.gpu, codec::since(kSafeDefaults));
+}
+
+void fields(codec::Archive& ar, GpuHealth& health) {
+  ar("number", health.number);
+  ar("evidence", health.evidence);
+  ar("successes", health.successes);
+  ar("first_failure", health.first_failure);
+  ar("last_failure", health.last_failure);
+  ar("is_reported", health.is_reported);
+  ar("stage", health.stage);
+  ar("returns", health.returns);
+  ar("returned_at", health.returned_at);
+  ar("check_failure", health.check_failure);
+  ar("reason", health.reason);
+  ar("reason_time", health.reason_time);
 }
 
 void fields(codec::Archive& ar, NodeHealth& health) {
@@ -53,6 +81,8 @@ void fields(codec::Archive& ar, NodeHealth& health) {
   ar("check_failure", health.check_failure);
   ar("events", health.events);
   ar("event_count", health.event_count);
+  ar("gpus", health.gpus, codec::since(kSafeDefaults));
+  ar("is_check_requested", health.is_check_requested, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, UserFailures::Streak& streak) {
@@ -66,6 +96,8 @@ void fields(codec::Archive& ar, UserFailures::Streak& streak) {
   ar("newest_submission", streak.newest_submission, codec::since(kSafeDefaults));
   ar("failed_array", streak.failed_array, codec::since(kSafeDefaults));
   ar("works_elsewhere", streak.works_elsewhere, codec::since(kSafeDefaults));
+  ar("gpu", streak.gpu, codec::since(kSafeDefaults));
+  ar("common_gpus", streak.common_gpus, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, UserFailures& user) {
@@ -77,6 +109,7 @@ void fields(codec::Archive& ar, UserFailures& user) {
   ar("last_failed", user.last_failed);
   ar("fails_everywhere", user.fails_everywhere);
   ar("streaks", user.streaks);
+  ar("gpu_streaks", user.gpu_streaks, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, NodeAction& action) {
@@ -85,6 +118,8 @@ void fields(codec::Archive& ar, NodeAction& action) {
   ar("remark", action.remark);
   ar("partition", action.partition);
   ar("share", action.share);
+  ar("gpu", action.gpu, codec::since(kSafeDefaults));
+  ar("gpu_quarantine_max", action.gpu_quarantine_max, codec::since(kSafeDefaults));
 }
 
 }  // namespace flurm::model

@@ -7,6 +7,7 @@
 
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
+#include "model/tres.hpp"
 #include "recovery/evidence.hpp"
 
 namespace flurm::recovery {
@@ -34,7 +35,10 @@ class NodePlanner {
     });
     plan_.quarantine_max = policy_.bad_nodes.max.of(nodes.size());
     quarantined_ = count_quarantined(view_.nodes);
-    for (const Node* node : nodes) consider(*node);
+    for (const Node* node : nodes) {
+      consider(*node);
+      for (const model::GpuHealth& gpu : health_of(*node).gpus) consider_gpu(*node, gpu, nodes);
+    }
     plan_periodic_checks();
     return std::move(plan_);
   }
@@ -61,7 +65,9 @@ class NodePlanner {
     const model::Partition* partition = check_partition(rule_, view_, node.id);
     const bool acts = partition && rule_.mode == PolicyMode::act;
     covered_ += partition ? 1 : 0;
-    if (is_quarantined(node)) {
+    if (partition && health.is_check_requested && health.check_job.v == 0) {
+      continue_requested_check(node, *partition);
+    } else if (is_quarantined(node)) {
       if (acts) continue_quarantine(node, *partition);
     } else if (health.check_job.v != 0) {
       ++in_checks_;
@@ -74,8 +80,44 @@ class NodePlanner {
     } else if (!handle_suspect(node) && partition && node.usable() && !node.asleep() && !node.has(kRebootFlags) &&
                !is_postponed(node)) {
       const TimeS deadline = check_deadline(rule_, view_, node);
-      if (!health.checked_at || deadline - view_.now <= rule_.period_s / 2)
+      const bool has_gpu_to_check =
+          acts && std::ranges::count(health.gpus, Stage::quarantined, &model::GpuHealth::stage) != 0;
+      if (!health.checked_at || has_gpu_to_check || deadline - view_.now <= rule_.period_s / 2)
         due_.push_back({deadline, &node, partition});
+    }
+  }
+
+  /// Neither the rule's maximum nor a reservation delays it.
+  void continue_requested_check(const Node& node, const model::Partition& partition) {
+    if (is_ready_for_check(node))
+      start_check(node, partition);
+    else if (node.usable() && !node.asleep())
+      act(Kind::drain_for_check, node);
+    in_checks_ += node.base == NodeBase::down ? 0 : 1;
+  }
+
+  static std::string why_in_service(PolicyMode mode, std::uint32_t quarantine_max) {
+    return mode == PolicyMode::act ? fmt::format("the maximum of {} in quarantine is reached", quarantine_max)
+                                   : "the policy is in mode report";
+  }
+
+  void consider_gpu(const Node& node, const model::GpuHealth& gpu, std::span<const Node* const> all) {
+    const PolicyMode mode = policy_.bad_nodes.mode;
+    if (mode == PolicyMode::off || !is_suspect_gpu(node, gpu, view_.now)) return;
+    if (mode == PolicyMode::act && !gpu_quarantine_max_) {
+      std::size_t gpus = 0;
+      for (const Node* each : all) gpus += model::gres_count(model::parse_node_gres(each->config.gres), "gpu");
+      gpu_quarantine_max_ = policy_.bad_nodes.max.of(gpus);
+      quarantined_gpus_ = count_quarantined_gpus(view_.nodes);
+    }
+    const std::uint32_t max = gpu_quarantine_max_.value_or(0);
+    if (quarantined_gpus_ < max) {
+      ++quarantined_gpus_;
+      plan_.actions.push_back(
+          {.kind = Kind::quarantine_gpu, .node = node.id, .gpu = gpu.number, .gpu_quarantine_max = max});
+    } else if (!gpu.is_reported) {
+      plan_.actions.push_back(
+          {.kind = Kind::report_gpu, .node = node.id, .remark = why_in_service(mode, max), .gpu = gpu.number});
     }
   }
 
@@ -90,10 +132,7 @@ class NodePlanner {
       act(Kind::quarantine, node);
       return true;
     }
-    if (!node.health->is_reported)
-      act(Kind::report, node,
-          mode == PolicyMode::act ? fmt::format("the maximum of {} in quarantine is reached", plan_.quarantine_max)
-                                  : "the policy is in mode report");
+    if (!node.health->is_reported) act(Kind::report, node, why_in_service(mode, plan_.quarantine_max));
     return false;
   }
 
@@ -158,7 +197,8 @@ class NodePlanner {
   const conf::NodeCheckRule& rule_;
   const NodeView& view_;
   NodePlan plan_;
-  std::uint32_t quarantined_ = 0, covered_ = 0, in_checks_ = 0;
+  std::uint32_t quarantined_ = 0, covered_ = 0, in_checks_ = 0, quarantined_gpus_ = 0;
+  std::optional<std::uint32_t> gpu_quarantine_max_;  // It is counted for the first suspect in mode act.
   std::vector<Due> due_;
   std::optional<std::set<std::string>> planned_;
 };
@@ -187,6 +227,24 @@ std::uint32_t count_quarantined(const PersistentMap<Node>& nodes) {
     return true;
   });
   return count;
+}
+
+std::uint32_t count_quarantined_gpus(const PersistentMap<Node>& nodes) {
+  std::uint32_t count = 0;
+  nodes.for_each([&](std::uint64_t, const auto& node) {
+    for (const model::GpuHealth& gpu : health_of(*node).gpus) count += gpu.is_quarantined() && !node->removed ? 1 : 0;
+    return true;
+  });
+  return count;
+}
+
+bool is_suspect_gpu(const Node& node, const model::GpuHealth& gpu, TimeS now) {
+  return gpu.is_in_service() && has_failed_jobs(gpu, now) && !has_failed_jobs(health_of(node), now) &&
+         !is_quarantined(node);
+}
+
+bool is_checked_next(const model::NodeHealth& node, const model::GpuHealth& gpu) {
+  return gpu.stage != Stage::drained && (gpu.stage != Stage::held || node.is_check_requested);
 }
 
 bool may_quarantine(const Node& node) {

@@ -1,4 +1,5 @@
-// recovery/node_policy.hpp — which nodes are reported, quarantined, rebooted and checked next.
+// recovery/node_policy.hpp — which nodes and GPUs are reported or quarantined next, and which nodes are rebooted and
+// checked.
 #pragma once
 #include <memory>
 #include <span>
@@ -23,6 +24,13 @@ const model::NodeHealth& health_of(const model::Node& node);
 bool is_quarantined(const model::Node& node);
 bool is_draining_for_check(const model::Node& node);
 std::uint32_t count_quarantined(const PersistentMap<model::Node>& nodes);
+std::uint32_t count_quarantined_gpus(const PersistentMap<model::Node>& nodes);
+
+/// It is in service, and has failed the jobs of several users while its node is neither a suspect nor in quarantine.
+bool is_suspect_gpu(const model::Node& node, const model::GpuHealth& gpu, TimeS now);
+/// The node's next check gets this GPU. A failed check keeps a GPU out of the following ones, unless an administrator
+/// requests one.
+bool is_checked_next(const model::NodeHealth& node, const model::GpuHealth& gpu);
 
 /// Nobody else has taken the node out of service, except for its silence.
 bool may_quarantine(const model::Node& node);

@@ -140,13 +140,16 @@ class Replay {
     watched_ = state_.pending;
     PersistentMap<model::UserFailures>::diff(watched_users_, state_.user_failures,
                                              [&](std::uint64_t, const auto&, const auto& user) {
-                                               if (!user) return;
-                                               for (const model::UserFailures::Streak& streak : user->streaks)
-                                                 for (const TimeS submitted : {TimeS{}, kNever})
-                                                   if (streak.is_avoided)
-                                                     watch_pause(streak.paused_until(submitted, streak.failed_array));
+                                               if (user) watch_pauses(*user);
                                              });
     watched_users_ = state_.user_failures;
+  }
+
+  void watch_pauses(const model::UserFailures& user) {
+    for (const auto* streaks : {&user.streaks, &user.gpu_streaks})
+      for (const model::UserFailures::Streak& streak : *streaks)
+        for (const TimeS submitted : {TimeS{}, kNever})
+          if (streak.is_avoided) watch_pause(streak.paused_until(submitted, streak.failed_array));
   }
 
   void watch_pause(TimeS end) {

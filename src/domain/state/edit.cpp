@@ -19,6 +19,7 @@
 #include "state/jobs/job_purge.hpp"
 #include "state/jobs/licenses.hpp"
 #include "state/jobs/mail.hpp"
+#include "state/nodes/gpu_health.hpp"
 #include "state/nodes/node_health.hpp"
 #include "state/nodes/power.hpp"
 #include "state/nodes/removed_nodes.hpp"
@@ -215,6 +216,7 @@ void edit_node(ClusterState& state, model::NodeId id, const std::function<void(N
   const auto before = state.nodes.get(id);
   if (copy->health && before->has(model::node_flag::drain) && !copy->has(model::node_flag::drain))
     note_undrain(state, *copy);
+  follow_gpu_numbers(state, *before, *copy);
   follow_renumbering(state, *before, *copy);
   follow_leaving(state, *copy);
   note_node_change(state, *before, *copy);

@@ -7,12 +7,20 @@
 namespace flurm::ctld {
 namespace {
 
+/// With those GPUs in service that its next check gets.
+std::shared_ptr<const model::Node> as_checked(model::Node node) {
+  auto health = std::make_shared<model::NodeHealth>(recovery::health_of(node));
+  std::erase_if(health->gpus, [&](const model::GpuHealth& gpu) { return recovery::is_checked_next(*health, gpu); });
+  node.health = std::move(health);
+  return std::make_shared<const model::Node>(std::move(node));
+}
+
 /// What a job with --exclusive --mem=0 would get there, whatever its partition allows.
 model::NodeShare whole_node(const state::ClusterState& state, model::NodeId id) {
   sched::View view{.settings = state.settings};
   view.settings.switches.clear();
   view.settings.topologies.clear();
-  view.nodes.set(id, state.nodes.get(id));
+  view.nodes.set(id, as_checked(*state.node(id)));
   view.partitions.push_back(
       std::make_shared<const model::Partition>(model::Partition{.nodes = {id}, .total_nodes = 1}));
   const sched::Cluster cluster(view);

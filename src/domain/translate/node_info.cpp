@@ -1,10 +1,12 @@
 // translate/node_info.cpp — nodes and partitions as clients see them.
 // Source: slurm 22.05 node_mgr.c _pack_node(), partition_mgr.c pack_part().
 #include <algorithm>
+#include <map>
 
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
 #include "conf/lines.hpp"
+#include "model/gpus.hpp"
 #include "model/job_defaults.hpp"
 #include "model/restricted_cores.hpp"
 #include "model/system_cpus.hpp"
@@ -32,11 +34,25 @@ std::vector<model::GresUse> gres_use(const state::ClusterState& state, const mod
   return out;
 }
 
+/// In the form of GresUsed: "gpu:tesla:1(IDX:2)".
+std::string drained_gpus_text(const state::ClusterState& state, const model::Node& node) {
+  const model::GpuNumbers drained = model::gpus_out_of_service(node);
+  if (drained.empty()) return "N/A";
+  const std::vector<std::string> types = model::gpu_types(state.settings.gres_types, node);
+  std::map<std::string, model::GpuNumbers> by_type;
+  for (const std::uint32_t gpu : drained) by_type[gpu < types.size() ? types[gpu] : ""].push_back(gpu);
+  std::string text;
+  for (const auto& [type, gpus] : by_type)
+    text += fmt::format("{}gpu:{}{}{}(IDX:{})", text.empty() ? "" : ",", type, type.empty() ? "" : ":", gpus.size(),
+                        model::gpu_list(gpus));
+  return text;
+}
+
 void set_gres(const state::ClusterState& state, const model::Node& node, std::uint16_t client_version,
               wire::NodeInfo& info) {
   const model::NodeConfig& config = node.config;
   info.gres = config.gres;
-  info.gres_drain = "N/A";
+  info.gres_drain = drained_gpus_text(state, node);
   const auto pools = model::gres_pools(state.settings.gres_types, config.gres, node.gres_reported, node.core_count());
   if (node.protocol_version != 0 || config.gres.empty())
     info.gres = model::gres_text(pools, config.sockets, config.cores);

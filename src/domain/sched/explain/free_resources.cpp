@@ -3,16 +3,21 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
 
 #include "model/divided_devices.hpp"
 
 namespace flurm::sched {
 namespace {
 
-/// A GPU of which a job has shards is not free.
-std::uint64_t divided_gpus(const model::GresPool& pool, const std::string& type, const NodeUse& use) {
+/// A GPU of which a job has shards is not free, and nor is one that is out of service.
+std::uint64_t closed_gpus(const NodeInfo& node, const model::GresPool& pool, const std::string& type,
+                          const NodeUse& use) {
+  std::set<std::uint32_t> closed = model::divided_devices(use.gres);
+  for (const std::uint32_t gpu : node.gpus_out_of_service)
+    if (std::ranges::count(model::gpu_numbers(use.gres), gpu) == 0) closed.insert(gpu);
   std::uint64_t count = 0;
-  for (const std::uint32_t device : model::divided_devices(use.gres))
+  for (const std::uint32_t device : closed)
     count += pool.types.size() < 2 ||
                      std::ranges::any_of(
                          pool.groups,
@@ -24,14 +29,17 @@ std::uint64_t divided_gpus(const model::GresPool& pool, const std::string& type,
   return count;
 }
 
-void add_free_gres(const model::GresPool& pool, const NodeUse& use, FreeResources& free) {
+void add_free_gres(const NodeInfo& node, const model::GresPool& pool, const NodeUse& use, FreeResources& free) {
   const std::vector<model::GresType> untyped{{"", pool.count}};
   for (const model::GresType& type : pool.types.empty() ? untyped : pool.types) {
     std::uint64_t left = use.exclusive_jobs == 0 ? type.count : 0;
     for (const model::GresShare& held : use.gres)
       if (held.name == pool.name && (pool.types.size() < 2 || held.type == type.name))
         left -= std::min(left, held.used_up());
-    if (pool.name == "gpu") left -= std::min(left, divided_gpus(pool, type.name, use));
+    if (pool.name == "gpu") left -= std::min(left, closed_gpus(node, pool, type.name, use));
+    for (const model::GresGroup& group : pool.groups)
+      if (pool.shared && !node.is_in_service(pool, group.first) && (pool.types.size() < 2 || group.type == type.name))
+        left -= std::min(left, group.count - model::shares_in_use(use.gres, {.name = pool.name}, group.first));
     free.gres[{pool.name, type.name}] += left;
   }
 }
@@ -58,7 +66,7 @@ FreeResources free_resources(const Cluster& cluster, const Usage& usage, const B
     free.memory_mib += memory_mib;
     free.node_memory_mib = std::max(free.node_memory_mib, memory_mib);
     free.idle_nodes += usage.idle(index) ? 1U : 0U;
-    for (const model::GresPool& pool : node.gres) add_free_gres(pool, use, free);
+    for (const model::GresPool& pool : node.gres) add_free_gres(node, pool, use, free);
   });
   return free;
 }

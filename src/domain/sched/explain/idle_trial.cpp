@@ -46,10 +46,12 @@ IdleTrial::IdleTrial(const View& view, const Limits& limits, const model::Job& j
     if (const model::Job* part = view.pending.find(id.v))
       view_.pending.set(id.v, std::make_shared<const model::Job>(*part));
   view.nodes.for_each([&](std::uint64_t id, const auto& node) {
-    if (node->usable() || node->removed || node->base == model::NodeBase::future) return true;
+    const bool is_whole = node->usable() && model::gpus_out_of_service(*node).empty();
+    if (is_whole || node->removed || node->base == model::NodeBase::future) return true;
     auto repaired = std::make_shared<model::Node>(*node);
     repaired->base = model::NodeBase::idle;
     repaired->flags = 0;
+    repaired->health = nullptr;
     view_.nodes.set(id, std::move(repaired));
     return true;
   });

@@ -60,7 +60,7 @@ class BackfillCycle {
     const QueuedJob& job = in_.queued(entry);
     const bool is_plain = job.is_plain && !entry.shape->anywhere && !entry.shape->unbooted &&
                           (parts_.capacity.reservations().empty() || job.job->request->warn_time == 0);
-    const Shape* shape = &parts_.shapes.avoidance().without_paused_nodes(*entry.shape, entry.reservation, *job.job);
+    const Shape* shape = &parts_.shapes.avoidance().without_paused(*entry.shape, entry.reservation, *job.job);
     return {shape, job.time_limit, job.user, job.claim_kind, entry.reservation, is_plain ? 0 : entry.id.v};
   }
 

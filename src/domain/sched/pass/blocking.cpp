@@ -3,6 +3,8 @@
 
 #include <bit>
 
+#include "sched/explain/gpus_out_of_service.hpp"
+
 namespace flurm::sched {
 
 Blocking::Blocking(const PassInput& in, const AssocLimits& accounting, Decisions& decisions)
@@ -44,6 +46,10 @@ void Blocking::block_for(const QueueEntry& entry, Outcome outcome) {
   if (blocks_nothing(entry)) return;
   const Shape& shape = *entry.shape;
   if (shape.required.size() != 0 && shape.required.count() >= shape.demand.min_nodes) {
+    // It waits for a GPU that is out of service, which other jobs cannot delay.
+    if (outcome == Outcome::not_available && shape.required.subset_of(available_) &&
+        nodes_lacking_gpus(in_.cluster, shape).intersects(shape.required))
+      return;
     // Jobs further down may not take the nodes that it names, but need not wait with it. Backfill ensures that they do
     // not delay it by taking other nodes that it needs too.
     withhold(shape.required);

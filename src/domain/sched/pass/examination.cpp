@@ -13,6 +13,7 @@
 #include "model/licenses.hpp"
 #include "model/waiting_users.hpp"
 #include "sched/explain/free_resources.hpp"
+#include "sched/explain/gpus_out_of_service.hpp"
 
 namespace flurm::sched {
 namespace {
@@ -133,28 +134,52 @@ class Examination {
       obstacle.jobs.push_back(std::get<JobId>(all[i]));
   }
 
-  void name_paused_nodes(const AvoidedNodes& avoidance) {
+  /// `has_gpus`: the job may get some.
+  void name_paused_units(const AvoidedUnits& avoidance, bool has_gpus) {
     Bitmap nodes(cluster_.size());
-    for (const NodeIndex node : avoidance.paused) nodes.set(node);
+    std::map<NodeIndex, model::GpuNumbers> gpus;
+    for (const NodeGpu unit : avoidance.paused)
+      if (unit.gpu == model::kWholeNode) nodes.set(unit.node);
+    for (const NodeGpu unit : avoidance.paused)
+      if (has_gpus && !nodes.test(unit.node)) gpus[unit.node].push_back(unit.gpu);
+    std::string names = cluster_.hostlist(nodes);
+    for (const auto& [node, numbers] : gpus)
+      names +=
+          fmt::format("{}{} of {}", names.empty() ? "" : ", and ", model::gpus_text(numbers), cluster_.node(node).name);
     const bool is_retry = model::retry_paused_until(job_) > in_.now;
+    const bool may_be_own = nodes.none() && job_.recovery && job_.recovery->retries != 0;
     add(JobReason::resources,
-        fmt::format("The job avoids {} for now, because {} failed there.", cluster_.hostlist(nodes),
-                    is_retry ? "it" : "several jobs of its user"),
-        is_retry ? fmt::format("To end this, run 'scontrol update job={} ExcNodeList={}'.", job_.id.v,
-                               job_.request->exc_nodes.str())
-                 : fmt::format("A job that succeeds there ends this, such as 'srun --nodelist={} true'.",
-                               cluster_.hostlist(nodes)))
+        fmt::format("The job avoids {} for now, because {} failed there.", names,
+                    is_retry     ? "it"
+                    : may_be_own ? "it or other jobs of its user"
+                                 : "several jobs of its user"),
+        is_retry       ? fmt::format("To end this, run 'scontrol update job={} ExcNodeList={}'.", job_.id.v,
+                                     job_.request->exc_nodes.str())
+        : nodes.none() ? "A job that succeeds there ends this."
+                       : fmt::format("A job that succeeds there ends this, such as 'srun --nodelist={} true'.",
+                                     cluster_.hostlist(nodes)))
         .until = avoidance.until;
+  }
+
+  /// Returns whether the job could not run without them, even with all nodes in service.
+  bool name_gpus_out_of_service(const Shape& shape) {
+    const Bitmap lacking = nodes_lacking_gpus(cluster_, shape), open = shape.nodes & usable_;
+    if (lacking.none() || placer_.possible_in_service(shape, open)) return false;
+    const bool is_needed = placer_.possible(shape, shape.nodes) && !placer_.possible_in_service(shape, shape.nodes);
+    if (is_needed || placer_.possible(shape, open))
+      add(JobReason::node_not_avail, "Required GPUs are drained or in quarantine.",
+          gpus_out_of_service_text(cluster_, view_, lacking), About::nodes);
+    return is_needed;
   }
 
   /// The job has its resources, but may be waiting for a pause to end.
   bool waits_out_pause() {
-    const AvoidedNodes avoidance = parts_.shapes.avoidance().of(job_);
+    const AvoidedUnits avoidance = parts_.shapes.avoidance().of(job_);
     const auto nodes = cluster_.nodes_of(out_.forecast ? out_.forecast->nodes : "");
-    if (!nodes || std::ranges::none_of(avoidance.paused, [&](NodeIndex node) { return nodes->test(node); }) ||
+    if (!nodes || std::ranges::none_of(avoidance.paused, [&](NodeGpu unit) { return nodes->test(unit.node); }) ||
         std::ranges::count(plan_.preempted, job_.id, &Preempted::preemptor) != 0)
       return false;
-    name_paused_nodes(avoidance);
+    name_paused_units(avoidance, true);
     return true;
   }
 
@@ -296,9 +321,10 @@ class Examination {
     if (outcome == Outcome::placed) return true;
     if (outcome == Outcome::node_limit) return false;  // check_partition() has reported it.
     if (fits_on_paused_nodes(entry)) {
-      name_paused_nodes(parts_.shapes.avoidance().of(job_));
+      name_paused_units(parts_.shapes.avoidance().of(job_), shape.demand.all_gres || requests_gpus(shape.demand));
       return false;
     }
+    if (name_gpus_out_of_service(shape)) return false;
     // The placer looks no further when a named node is unavailable.
     if (outcome == Outcome::never || !fits_when_empty(shape, shape.nodes)) {
       add(JobReason::bad_constraints, "The nodes that the job may use cannot satisfy its request, even when idle.");
@@ -476,8 +502,9 @@ class Examination {
     if (!in_.has_backfill() || !entry.shape || entry.shape->required.any()) return false;
     if (const auto known = lacks_nodes_.find(entry.shape); known != lacks_nodes_.end()) return known->second;
     if (lacks_nodes_.size() == kShapesMax) return false;
-    return lacks_nodes_[entry.shape] = !entry.shape->nodes.subset_of(usable_) &&
-                                       !placer_.place_when_idle(*entry.shape, entry.shape->nodes & usable_);
+    return lacks_nodes_[entry.shape] =
+               (!entry.shape->nodes.subset_of(usable_) || nodes_lacking_gpus(cluster_, *entry.shape).any()) &&
+               !placer_.place_when_idle(*entry.shape, entry.shape->nodes & usable_);
   }
 
   /// As in Slurm, a job that a reservation stops blocks no other. Those can then take its unreserved nodes.

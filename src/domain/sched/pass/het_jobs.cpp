@@ -119,7 +119,7 @@ JobReason HetJobs::place(const QueueEntry& first, const Component& component, Tr
     const std::uint32_t user = job.request->user_id;
     const Usage& usage = trial.usage ? *trial.usage : parts_.capacity.usage();
     const Shape& shape = parts_.shapes.bootable(*entry);
-    const Shape* spared = avoidance.without_nodes(shape, entry->reservation, avoidance.of(job).avoided);
+    const Shape* spared = avoidance.without(shape, entry->reservation, avoidance.of(job).avoided);
     const bool fits_elsewhere =
         spared && spared != &shape && placer.fits(*spared, user, usage, spared->nodes & nodes, holding);
     const Outcome outcome = fits_elsewhere ? Outcome::placed : placer.place(shape, user, usage, nodes, holding);

@@ -73,7 +73,7 @@ Bitmap OfferSearch::open_nodes(const model::Job& job) {
 const Shape* OfferSearch::shape_for(const model::Job& job) {
   auto shape = make_shape(*job.request, partition_, in_.cluster, in_.view.settings);
   if (!shape) return nullptr;
-  return &parts_.avoidance.without_paused_nodes(shapes_.emplace_back(std::move(*shape)), kNoReservation, job);
+  return &parts_.avoidance.without_paused(shapes_.emplace_back(std::move(*shape)), kNoReservation, job);
 }
 
 JobReason OfferSearch::obstacle_of(const model::Job& job, const Shape* shape) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/crash_context.hpp"
+#include "sched/explain/gpus_out_of_service.hpp"
 #include "sched/pass/backfill_cycle.hpp"
 #include "sched/pass/examination.hpp"
 #include "sched/pass/offer_search.hpp"
@@ -235,6 +236,7 @@ std::string Pass::unavailable_nodes(const Shape& shape) const {
   nodes.and_not(shape.demand.follows(ClientRule::awaited_nodes_are_available) ? in_.inventory.usable()
                                                                               : blocking_.available());
   if (shape.required.size() != 0) nodes &= shape.required;
+  if (nodes.none()) nodes = nodes_lacking_gpus(in_.cluster, shape);
   if (nodes.none()) return "ReqNodeNotAvail, May be reserved for other job";
   return "ReqNodeNotAvail, UnavailableNodes:" + in_.cluster.hostlist(nodes);
 }

@@ -35,12 +35,12 @@ const Shape& ShapeChoice::requested(const QueueEntry& entry) {
 
 std::vector<ShapeChoice::Preference> ShapeChoice::preferences(const QueueEntry& entry) {
   std::vector<Preference> choices;
-  const std::vector<NodeIndex> avoided = avoidance_.of(in_.job_of(entry)).avoided;
+  const Units avoided = avoidance_.of(in_.job_of(entry)).avoided;
   if (const Shape* preferred = layers_.narrowed_or_whole(entry).preferred.get())
-    if (const Shape* shape = avoidance_.without_nodes(*preferred, entry.reservation, avoided))
+    if (const Shape* shape = avoidance_.without(*preferred, entry.reservation, avoided))
       choices.push_back({shape, true});
   if (avoided.empty()) return choices;
-  const Shape* shape = avoidance_.without_nodes(requested(entry), entry.reservation, avoided);
+  const Shape* shape = avoidance_.without(requested(entry), entry.reservation, avoided);
   if (shape && shape != &of(entry)) choices.push_back({shape, false});
   return choices;
 }

@@ -22,7 +22,7 @@ class ShapeChoice {
   const Shape& requested(const QueueEntry& entry);
   /// That shape without the job's paused nodes. This is the one that the job waits for.
   const Shape& of(const QueueEntry& entry) {
-    return avoidance_.without_paused_nodes(requested(entry), entry.reservation, in_.job_of(entry));
+    return avoidance_.without_paused(requested(entry), entry.reservation, in_.job_of(entry));
   }
   /// What a job tries first, in order: with the features of --prefer, and without avoided nodes.
   std::vector<Preference> preferences(const QueueEntry& entry);

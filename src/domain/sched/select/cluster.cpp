@@ -44,6 +44,7 @@ NodeInfo make_info(const model::Node& node, const model::Settings& settings) {
   info.usable = node.usable() && !info.has_outdated_gres;
   const auto reported = std::span(node.gres_reported).first(info.has_outdated_gres ? 0 : node.gres_reported.size());
   if (!config.gres.empty()) info.gres = model::gres_pools(settings.gres_types, config.gres, reported, node.core_count());
+  info.gpus_out_of_service = model::gpus_out_of_service(node);
   info.has_epilog = settings.node_epilog || node.may_have_epilog;
   return info;
 }
@@ -169,7 +170,8 @@ void Cluster::find_twins(const std::vector<const model::Node*>& nodes) {
     const bool same = node.kind == before.kind && node.threads == before.threads && node.cpus == before.cpus &&
                       node.memory_mib == before.memory_mib && std::ranges::equal(cores(i), cores(i - 1)) &&
                       nodes[i]->config.gres == nodes[i - 1]->config.gres && node.gpu_cores == before.gpu_cores &&
-                      nodes[i]->gres_reported == nodes[i - 1]->gres_reported;
+                      nodes[i]->gres_reported == nodes[i - 1]->gres_reported &&
+                      node.gpus_out_of_service == before.gpus_out_of_service;
     node.twin = same ? before.twin : i;
   }
 }

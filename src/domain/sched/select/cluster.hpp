@@ -1,6 +1,7 @@
 // sched/select/cluster.hpp — the nodes as flat arrays, and what is in use on them. Inside the planner a node is its position
 // in name order, which is the order in which Slurm fills nodes.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "base/bitmap.hpp"
+#include "model/gpus.hpp"
 #include "model/licenses.hpp"
 #include "model/node.hpp"
 #include "model/partition.hpp"
@@ -38,12 +40,16 @@ struct NodeInfo {
   bool may_boot = true;  // for other features
   bool has_epilog = false;  // nothing starts here while a job is completing
   std::vector<model::GresPool> gres;
+  model::GpuNumbers gpus_out_of_service;  // no job gets them, but those that have them keep them
   std::uint16_t cores_per_gpu = 0;  // RestrictedCoresPerGPU
   std::vector<Bitmap> gpu_cores;    // those cores, for each group of the gpu pool
   std::uint32_t kind = 0;  // nodes of one kind have the same sockets, cores, and CPUs per core
   NodeIndex twin = 0;      // the first of the nodes in a row that offer the same when they are idle
 
   std::uint32_t core_count() const { return std::uint32_t{sockets} * cores; }
+  bool is_in_service(const model::GresPool& pool, std::uint32_t device) const {
+    return !std::ranges::binary_search(gpus_out_of_service, device) || !model::is_gpu_or_share(pool.name);
+  }
 };
 
 /// How far a node is from running a job: 0 on, 1 on its way up, 2 off, more for each time that it did not boot. Nearer

@@ -6,7 +6,7 @@
 namespace flurm::sched {
 namespace {
 
-bool is_gpu_or_share(std::string_view name) { return name == "gpu" || model::is_shared_gres(name); }
+using model::is_gpu_or_share;
 
 std::uint64_t cores_allowed(const NodeInfo& node, std::uint64_t gpus) {
   return std::min<std::uint64_t>(gpus, node.core_count()) * node.cores_per_gpu;

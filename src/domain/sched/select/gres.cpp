@@ -184,6 +184,7 @@ std::uint64_t usable_shares(const Demand& d, const GresRequest& wish, std::uint6
 }
 
 std::uint64_t free_shares(const NodeInfo& node, const GresPool& pool, const GresGroup& group, const NodeUse& use) {
+  if (!node.is_in_service(pool, group.first)) return 0;
   return model::has_device(used_otherwise(node, pool, use), group.first) ? 0 : free_on(group.first, group.count, pool, use);
 }
 
@@ -200,7 +201,7 @@ bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use) {
   for (const GresGroup& group : pool->groups) {
     if (!need.type.empty() && group.type != need.type) continue;
     for (std::uint32_t device = group.first; device < group.first + group.devices && free < need.count; ++device)
-      free += free_on(device, pool->shared ? group.count : 1, *pool, use);
+      if (node.is_in_service(*pool, device)) free += free_on(device, pool->shared ? group.count : 1, *pool, use);
   }
   return free >= need.count;
 }

@@ -41,7 +41,7 @@ inline GresNeed least_of(const model::GresRequest& wish) {
 /// So many are free by their numbers alone, without which gres_rooms() finds none. It takes no memory.
 bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use);
 
-/// Of the group's device, for a shared kind; 0 if a job has the whole GPU.
+/// Of the group's device, for a shared kind; 0 if a job has the whole GPU, or it is out of service.
 std::uint64_t free_shares(const NodeInfo& node, const model::GresPool& pool, const model::GresGroup& group,
                           const NodeUse& use);
 
@@ -81,8 +81,8 @@ bool pick_gres(const Demand& demand, std::vector<GresNode>& nodes);
 std::uint32_t add_cores_near(const NodeInfo& node, const std::vector<model::GresShare>& gres, ConstCores offered,
                              Cores cores);
 
-/// What an exclusive job gets: everything, but of kinds with Flags=explicit only `asked`. It gets the GPUs as shares if
-/// it requests a shared kind.
+/// What an exclusive job gets: everything in service, but of kinds with Flags=explicit only `asked`. It gets the GPUs
+/// as shares if it requests a shared kind.
 std::vector<model::GresShare> all_gres(const Demand& demand, const NodeInfo& node,
                                        const std::vector<model::GresShare>& asked);
 

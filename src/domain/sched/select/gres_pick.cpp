@@ -487,7 +487,11 @@ std::vector<model::GresShare> all_gres(const Demand& d, const NodeInfo& node,
     }
     std::vector<Word> all;
     const std::uint32_t devices = pool.shared && pool.one_sharing ? 1 : pool.devices;
-    for (std::uint32_t device = 0; device < devices; ++device) model::set_device(all, device);
+    for (std::uint32_t device = 0, taken = 0; device < pool.devices && taken < devices; ++device) {
+      if (!node.is_in_service(pool, device)) continue;
+      model::set_device(all, device);
+      ++taken;
+    }
     add_devices(pool, all, out);
   }
   mark_never_used_up(node, out);

@@ -25,6 +25,7 @@ class OneNodeOffers {
 
   /// Its use has changed.
   void forget(NodeIndex node) { known_.clear(node); }
+  bool knows(NodeIndex node) const { return known_.test(node); }
 
   /// `offer(node)`: the CPUs that the job can count on there, or 0. It is asked about those of `nodes` that are not
   /// known, and about one alone of twins that are idle in `usage`.

@@ -27,13 +27,8 @@ void limit_sockets(std::uint32_t cpus_max, const NodeInfo& node, const Word* bus
   }
 }
 
-/// gres_rooms() as if the barred devices were in use.
-std::vector<GresRoom> unreserved_gres(const Barred* barred, NodeIndex node, const Demand& demand, const NodeInfo& info,
-                                      const NodeUse& use, Near near, Cores free) {
-  if (!barred || !barred->devices.contains(node)) return gres_rooms(demand, info, use, near, free);
-  NodeUse more = use;
-  std::ranges::copy(barred->devices.at(node), std::back_inserter(more.gres));
-  return gres_rooms(demand, info, more, near, free);
+auto avoided_gpus_on(const Demand& demand, NodeIndex node) {
+  return std::ranges::equal_range(demand.avoided_gpus, node, {}, &NodeGpu::node);
 }
 
 /// See Offer::near_gpus.
@@ -91,8 +86,9 @@ Outcome Placer::place(const Shape& shape, std::uint32_t user, const Usage& usage
   }
   const Bitmap nodes = all & available;
   if (fits(shape, user, usage, nodes, holding)) return Outcome::placed;
-  if (possible(shape, nodes)) return Outcome::busy;
+  if (possible_in_service(shape, nodes)) return Outcome::busy;
   if (!possible(shape, all)) return Outcome::never;
+  if (requests_gpus(d) && !possible_in_service(shape, all)) return Outcome::not_available;
   bool some_busy = false;
   nodes.for_each([&](std::size_t i) {
     const NodeUse& use = usage.at(static_cast<NodeIndex>(i));
@@ -103,7 +99,15 @@ Outcome Placer::place(const Shape& shape, std::uint32_t user, const Usage& usage
 
 std::uint32_t Placer::nodes_when_idle(const Shape& shape, const Bitmap& nodes) {
   Holding trial;
-  return place_in(shape, kNoVal32, empty_, nodes, true, trial) ? static_cast<std::uint32_t>(trial.shares.size()) : 0;
+  counts_all_gpus_ = true;
+  const bool is_placed = place_in(shape, kNoVal32, empty_, nodes, true, trial);
+  counts_all_gpus_ = false;
+  return is_placed ? static_cast<std::uint32_t>(trial.shares.size()) : 0;
+}
+
+bool Placer::possible_in_service(const Shape& shape, const Bitmap& nodes) {
+  Holding trial;
+  return place_in(shape, kNoVal32, empty_, nodes, true, trial);
 }
 
 std::optional<Holding> Placer::place_when_idle(const Shape& shape, const Bitmap& nodes) {
@@ -288,12 +292,19 @@ OneNodeOffers& Placer::one_node_offers(const Attempt& a, Taken taken, Near near)
 
 void Placer::learn_offers(const Attempt& a, Taken taken, Near near, bool usable_only, OneNodeOffers& offers) {
   const Demand& d = a.demand;
-  offers.learn(a.nodes, a.usage, [&](NodeIndex node) -> std::uint32_t {
+  const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
     if ((taken.by == Taken::By::all && lacks_cores(a, node)) || is_unfit(a, node)) return 0;
     const std::uint32_t cpus = offer_on(a, node, taken, near, {free_.data(), cluster_.words()}).cpus;
     if (!usable_only) return cpus;
     return is_too_much(d, cpus) ? 0 : cpus_for_tasks(d, cpus);
-  });
+  };
+  for (const NodeGpu& avoided : d.avoided_gpus) {  // Such a node offers less than its twins.
+    if (!a.nodes.test(avoided.node) || offers.knows(avoided.node)) continue;
+    Bitmap one(cluster_.size());
+    one.set(avoided.node);
+    offers.learn(one, a.usage, cpus_on);
+  }
+  offers.learn(a.nodes, a.usage, cpus_on);
 }
 
 std::optional<bool> Placer::attempt_shortly(const Attempt& a, Taken taken, Near near, Holding& holding) {
@@ -436,6 +447,20 @@ bool Placer::usable_cores(const Attempt& a, NodeIndex node, Taken taken, std::ui
   return true;
 }
 
+std::vector<GresRoom> Placer::open_gres(const Attempt& a, NodeIndex node, Near near, Cores free) const {
+  const NodeInfo& info = cluster_.node(node);
+  std::vector<Word> closed;
+  for (const NodeGpu& avoided : avoided_gpus_on(a.demand, node)) model::set_device(closed, avoided.gpu);
+  for (const std::uint32_t gpu : info.gpus_out_of_service)
+    if (!counts_all_gpus_) model::set_device(closed, gpu);
+  const bool has_barred = barred_ && barred_->devices.contains(node);
+  if (closed.empty() && !has_barred) return gres_rooms(a.demand, info, a.usage.at(node), near, free);
+  NodeUse more = a.usage.at(node);
+  if (has_barred) std::ranges::copy(barred_->devices.at(node), std::back_inserter(more.gres));
+  if (!closed.empty()) more.gres.push_back({.name = "gpu", .devices = std::move(closed)});
+  return gres_rooms(a.demand, info, more, near, free);
+}
+
 Room Placer::room_on(const Attempt& a, NodeIndex node, ConstCores free) const {
   const NodeInfo& info = cluster_.node(node);
   Room room;
@@ -471,7 +496,7 @@ Offer Placer::offer_from(const Attempt& a, NodeIndex node, Near near, Cores free
   const NodeInfo& info = cluster_.node(node);
   if (d.gres.empty()) return offer_of(d, info, room_on(a, node, free), free);
 
-  std::vector<GresRoom> rooms = unreserved_gres(barred_, node, d, info, a.usage.at(node), near, free);
+  std::vector<GresRoom> rooms = open_gres(a, node, near, free);
   if (rooms.empty()) return {};
   Offer offer = offer_of(d, info, room_on(a, node, free), free);
   if (offer.cpus == 0) return {};
@@ -504,7 +529,7 @@ void Placer::gather_offers(const Attempt& a, Bitmap& nodes, Taken taken, Near ne
   nodes.for_each([&](std::size_t i) {
     const auto node = static_cast<NodeIndex>(i);
     const Cores free = cores_in(free_, node);
-    const bool idle = !barred_ && a.usage.idle(node);
+    const bool idle = !barred_ && a.usage.idle(node) && avoided_gpus_on(a.demand, node).empty();
     if (idle && last_idle != kNoNode && cluster_.node(last_idle).twin == cluster_.node(node).twin) {
       offers_[node] = offers_[last_idle];
       std::ranges::copy(cores_in(free_, last_idle), free.begin());
@@ -596,7 +621,7 @@ std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(con
     usable_cores(a, c.node, taken, info.core_count(), free);
     nodes.push_back({.node = &info,
                      .use = &use,
-                     .rooms = unreserved_gres(barred_, c.node, d, info, use, near, free),
+                     .rooms = open_gres(a, c.node, near, free),
                      .cores = c.cores,
                      .tasks = c.tasks,
                      .offered = offers_[c.node].gres,

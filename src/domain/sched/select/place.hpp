@@ -67,10 +67,12 @@ class Placer {
   bool fits(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Holding& holding);
 
   /// It fits on `nodes` if nothing else ran, as far as choosing nodes goes: like Slurm, this lets pass a job whose
-  /// cores, once dealt out, would need more memory than the nodes have.
+  /// cores, once dealt out, would need more memory than the nodes have. GPUs that are out of service count.
   bool possible(const Shape& shape, const Bitmap& nodes) { return nodes_when_idle(shape, nodes) != 0; }
   /// How many of them it would get; 0 if it does not fit.
   std::uint32_t nodes_when_idle(const Shape& shape, const Bitmap& nodes);
+  /// The same as possible(), without the GPUs that are out of service.
+  bool possible_in_service(const Shape& shape, const Bitmap& nodes);
   /// What the job would be allocated if `nodes` were idle.
   std::optional<Holding> place_when_idle(const Shape& shape, const Bitmap& nodes);
 
@@ -125,6 +127,8 @@ class Placer {
   /// The cores that the job may be allocated on the node if it gets so many GPUs there. Every core of a placement comes
   /// from these, so a new restriction belongs here. It returns false if the job needs a whole node and cannot have it.
   bool usable_cores(const Attempt& attempt, NodeIndex node, Taken taken, std::uint64_t gpus, Cores usable) const;
+  /// gres_rooms() as if the devices that are barred, out of service or avoided were in use.
+  std::vector<GresRoom> open_gres(const Attempt& attempt, NodeIndex node, Near near, Cores free) const;
   Room room_on(const Attempt& attempt, NodeIndex node, ConstCores free) const;
   Offer offer_from(const Attempt& attempt, NodeIndex node, Near near, Cores free, const Progress* progress);
   bool has_listed_tasks(const Attempt& attempt) const;
@@ -160,6 +164,7 @@ class Placer {
   const Barred* barred_ = nullptr;
   std::vector<Word> protected_;
   bool packs_shards_ = false;
+  bool counts_all_gpus_ = false;  // during nodes_when_idle()
   std::array<Kept, 2> kept_;  // by Near
   /// By user too, where that matters.
   using AllKeptForOne = std::map<std::tuple<const Demand*, std::uint32_t, Taken, Near>, KeptForOne>;

@@ -33,6 +33,7 @@ TimeS expected_end(TimeS soft, TimeS hard, TimeS now) {
 bool same_hardware(const model::Node& a, const model::Node& b) {
   return a.removed == b.removed && a.features_active == b.features_active && a.config == b.config &&
          a.may_have_epilog == b.may_have_epilog &&
+         (a.health == b.health || model::gpus_out_of_service(a) == model::gpus_out_of_service(b)) &&
          a.gres_reported == b.gres_reported && (a.features_active.empty() || a.asleep() == b.asleep());
 }
 

@@ -17,7 +17,7 @@ std::uint64_t reserve_devices(const NodeInfo& node, const model::GresCount& want
     for (std::uint32_t device = group.first; device < group.first + group.devices && found < wanted.count; ++device) {
       model::GresShare one{.name = pool->name, .type = group.type, .count = 1, .device_count = pool->devices};
       model::set_device(one.devices, device);
-      if (model::ReservedNode{.gres = {one}}.has_device_of(taken)) continue;
+      if (!node.is_in_service(*pool, device) || model::ReservedNode{.gres = {one}}.has_device_of(taken)) continue;
       taken.push_back(one);
       out.gres.push_back(std::move(one));
       for (std::size_t w = 0; w < std::min(near.size(), group.cores.size()); ++w) near[w] |= group.cores[w];

@@ -6,6 +6,7 @@
 
 #include "base/result.hpp"
 #include "model/client_rules.hpp"
+#include "model/gpus.hpp"
 #include "model/gres_request.hpp"
 #include "model/job.hpp"
 #include "model/partition.hpp"
@@ -25,6 +26,13 @@ enum class Sharing : std::uint8_t {
   cores,      // others may use the cores it leaves free
   row,        // as many jobs as the partition has rows may use the same cores (OverSubscribe=FORCE:n, or YES and asked)
   exclusive,  // nobody (OverSubscribe=EXCLUSIVE)
+};
+
+/// A GPU in the planner's terms.
+struct NodeGpu {
+  std::uint32_t node = 0;  // a NodeIndex
+  std::uint32_t gpu = 0;
+  auto operator<=>(const NodeGpu&) const = default;
 };
 
 struct Demand {
@@ -58,6 +66,7 @@ struct Demand {
   bool spread_segments = false, consolidate_segments = false;
   bool whole_units = false;  // --exclusive=topo: nobody else in the blocks that it has nodes of
   std::vector<model::GresRequest> gres;
+  std::vector<NodeGpu> avoided_gpus;  // that it must not get; ascending
   bool gres_unknown = false;      // the cluster has no such kind, so that no node can serve
   bool memory_by_gres = false;    // what each device brings along, in place of memory_mib
   bool tasks_by_gres = false;     // --ntasks-per-gpu holds on each node, not only for the job
@@ -88,6 +97,10 @@ struct Demand {
 /// A node that offers anything to the job has all the generic resources that the job wants in all.
 inline bool any_node_has_gres(const Demand& demand) {
   return std::ranges::all_of(demand.gres, [](const model::GresRequest& wish) { return wish.per_job <= 1; });
+}
+
+inline bool requests_gpus(const Demand& demand) {
+  return std::ranges::any_of(demand.gres, model::is_gpu_or_share, &model::GresRequest::name);
 }
 
 /// min_nodes, or more where --ntasks-per-node leaves no other way.

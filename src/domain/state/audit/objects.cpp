@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "model/dependency.hpp"
 #include "model/job_attributes.hpp"
+#include "recovery/node_policy.hpp"
 #include "recovery/options.hpp"
 #include "state/nodes/node_selection.hpp"
 #include "state/rules.hpp"
@@ -114,6 +115,22 @@ void compare_node_configs(Differences& d, const model::NodeConfig& a, const mode
   d.compare("suspend_time", a.suspend_time, b.suspend_time);
 }
 
+std::string gpu_service_text(const model::GpuHealth* gpu) {
+  if (!gpu || gpu->is_in_service()) return "in service";
+  return (gpu->is_quarantined() ? "quarantined: " : "drained: ") + gpu->reason;
+}
+
+void compare_node_health(Differences& d, const model::NodeHealth& a, const model::NodeHealth& b) {
+  std::set<std::uint32_t> numbers;
+  for (const auto* health : {&a, &b})
+    for (const model::GpuHealth& gpu : health->gpus) numbers.insert(gpu.number);
+  for (const std::uint32_t number : numbers)
+    d.compare(fmt::format("gpu{}", number).c_str(), gpu_service_text(a.find_gpu(number)),
+              gpu_service_text(b.find_gpu(number)));
+  const auto request_text = [](bool is_requested) { return std::string(is_requested ? "requested" : ""); };
+  d.compare("check", request_text(a.is_check_requested), request_text(b.is_check_requested));
+}
+
 std::vector<std::string_view> crontab_lines(std::string_view text) {
   std::vector<std::string_view> lines;
   for (const auto part : std::views::split(text, '\n')) {
@@ -201,6 +218,7 @@ std::vector<Change> node_changes(const model::Node& before, const model::Node& a
   d.compare("topology", before.topology.value_or(before.config.topology),
             after.topology.value_or(after.config.topology));
   compare_node_configs(d, before.config, after.config);
+  compare_node_health(d, recovery::health_of(before), recovery::health_of(after));
   return std::move(d.changes);
 }
 

@@ -9,6 +9,9 @@
 #include "state/audit/record.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/nodes/gpu_health.hpp"
+#include "state/nodes/health_edit.hpp"
+#include "state/nodes/renumbering.hpp"
 #include "state/rules.hpp"
 
 namespace flurm::state {
@@ -22,26 +25,6 @@ using model::Outcome;
 using Event = NodeHealth::Event;
 using Stage = NodeHealth::Stage;
 namespace node_flag = model::node_flag;
-
-template <class Change>
-void change_health(Node& node, Change change) {
-  auto health = std::make_shared<NodeHealth>(recovery::health_of(node));
-  change(*health);
-  node.health = std::move(health);
-}
-
-template <class Change>
-void edit_health(ClusterState& state, NodeId id, Change change) {
-  edit_node(state, id, [&](Node& node) { change_health(node, change); });
-}
-
-void add_event(ClusterState& state, NodeHealth& health, Event::Kind kind, std::string text) {
-  constexpr std::size_t kEventsMax = 12;
-  if (health.events.size() == kEventsMax) health.events.erase(health.events.begin());
-  health.events.push_back({state.now, kind, std::move(text)});
-  ++health.event_count;
-  if (state.follows(Rule::counts_recoveries)) count_one(state.totals.node_events, std::to_underlying(kind));
-}
 
 void record_event(ClusterState& state, NodeId id, Event::Kind kind, const std::string& text) {
   edit_health(state, id, [&](NodeHealth& health) { add_event(state, health, kind, text); });
@@ -75,18 +58,10 @@ void quarantine(ClusterState& state, NodeId id, std::uint32_t quarantine_max) {
   record_event(state, id, Event::Kind::quarantine, fmt::format("Quarantined: {}.", evidence));
 }
 
-/// A node that keeps coming back has a fault that the check does not find.
 void end_quarantine(ClusterState& state, NodeId id) {
-  constexpr std::uint8_t kReturnsMax = 2;
-  constexpr std::int64_t kRememberedS = std::int64_t{30} * 24 * 3600;
   edit_health(state, id, [&](NodeHealth& health) {
-    if (state.now - health.returned_at >= kRememberedS) health.returns = 0;
-    health.stage = health.returns < kReturnsMax ? Stage::in_service : Stage::held;
-    if (health.stage == Stage::held)
+    if (!return_after_check(health, state.now))
       return add_event(state, health, Event::Kind::quarantine, "Stays in quarantine: it has returned twice already.");
-    ++health.returns;
-    health.returned_at = state.now;
-    recovery::forget_evidence(health);  // or note_undrain() takes this for an administrator's resume
     add_event(state, health, Event::Kind::resume, "Returned to service, because it passed its check.");
   });
   const auto before = state.nodes.get(id);
@@ -124,6 +99,9 @@ void end_check(ClusterState& state, NodeId id, const Job& job, Outcome outcome) 
   const auto failure = check_failure(job, outcome);
   const bool is_quarantined = recovery::is_quarantined(*state.node(id));
   const std::uint32_t quarantine_max = state.node(id)->health->quarantine_max;
+  const model::GpuNumbers gpus = quarantined_gpus_of(*state.node(id), job);
+  if (failure && !failure->empty() && !is_quarantined && !gpus.empty())
+    return hold_gpus(state, id, gpus, job, *failure);
   edit_health(state, id, [&](NodeHealth& health) {
     health.check_job = {};
     if (!failure) {
@@ -143,6 +121,7 @@ void end_check(ClusterState& state, NodeId id, const Job& job, Outcome outcome) 
               fmt::format("Check job {} {}. Its output is {} on the node.{}", job.id.v, *failure, job.request->std_out,
                           is_quarantined ? " The node stays in quarantine." : ""));
   });
+  if (failure && failure->empty()) end_gpu_quarantines(state, id, gpus);
   if (failure && failure->empty() && is_quarantined) end_quarantine(state, id);
   if (failure && !failure->empty() && !is_quarantined) quarantine(state, id, quarantine_max);
 }
@@ -151,6 +130,13 @@ std::string check_output_path(std::string directory, const Node& node) {
   for (const auto& [pattern, value] : {std::pair{"%n", &node.config.name}, {"%h", &node.config.hostname}})
     if (const std::size_t at = directory.find(pattern); at != std::string::npos) directory.replace(at, 2, *value);
   return fmt::format("{}/node-check.{}.out", directory, node.config.name);
+}
+
+std::string check_reason(const Node& node) {
+  const NodeHealth& health = recovery::health_of(node);
+  if (health.is_check_requested) return "request";
+  const bool has_gpu = std::ranges::count(health.gpus, Stage::quarantined, &model::GpuHealth::stage) != 0;
+  return has_gpu || recovery::is_quarantined(node) ? "quarantine" : "period";
 }
 
 SubmitJob check_job(const Node& node, const model::NodeAction& action, const ActOnNodes::Check& check) {
@@ -174,17 +160,23 @@ SubmitJob check_job(const Node& node, const model::NodeAction& action, const Act
   request.shared = job_shared::none;
   request.requeue = 0;
   job.payload.script = "#!/bin/sh\nexec \"$FLURM_CHECK_PROGRAM\"\n";
-  job.payload.environment = std::vector<std::string>{
-      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "FLURM_CHECK_PROGRAM=" + check.program,
-      recovery::is_quarantined(node) ? "FLURM_CHECK_REASON=quarantine" : "FLURM_CHECK_REASON=period"};
+  job.payload.environment =
+      std::vector<std::string>{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+                               "FLURM_CHECK_PROGRAM=" + check.program, "FLURM_CHECK_REASON=" + check_reason(node)};
   return job;
 }
 
 void start_check(ClusterState& state, const model::NodeAction& action, const ActOnNodes& command) {
   const auto node = state.nodes.get(action.node);
   const bool was_drained = recovery::is_draining_for_check(*node);
-  if (!recovery::is_ready_for_check(*node) || !(node->usable() || was_drained || recovery::is_quarantined(*node)))
-    return;
+  const bool is_wanted =
+      was_drained || recovery::is_quarantined(*node) || recovery::health_of(*node).is_check_requested;
+  if (!recovery::is_ready_for_check(*node) || !(node->usable() || is_wanted)) return;
+  const auto is_withheld = [&](std::uint32_t number) {
+    const model::GpuHealth* gpu = recovery::health_of(*node).find_gpu(number);
+    return gpu && !recovery::is_checked_next(*node->health, *gpu);
+  };
+  if (std::ranges::any_of(model::gpu_numbers(action.share.gres), is_withheld)) return;
   if (was_drained) undrain(state, node->id);
   Reply reply{.code = Errc::requested_node_config_unavailable};
   if (action.share.cpus != 0) reply = submit_check(state, check_job(*node, action, command.check));
@@ -195,6 +187,7 @@ void start_check(ClusterState& state, const model::NodeAction& action, const Act
     reply.code = Errc::nodes_busy;
   }
   edit_health(state, node->id, [&](NodeHealth& health) {
+    health.is_check_requested = false;
     if (reply.code != Errc::success) {
       health.check_postponed_at = state.now;
       return add_event(state, health, Event::Kind::no_check,
@@ -221,11 +214,15 @@ void act_on_node(ClusterState& state, const model::NodeAction& action, const Act
   if (!node || node->removed) return;
   if (action.kind == report) report_suspect(state, action);
   if (action.kind == quarantine) state::quarantine(state, node->id, command.quarantine_max);
+  if (action.kind == report_gpu || action.kind == quarantine_gpu) act_on_gpu(state, action);
   if (action.kind == start_check) state::start_check(state, action, command);
   if (action.kind == undrain && recovery::is_draining_for_check(*node)) state::undrain(state, node->id);
   if (action.kind == drain_for_check && node->usable() && !node->asleep()) {
     drain(state, node->id, std::string(recovery::kCheckReason), Stage::draining_for_check);
-    record_event(state, node->id, Event::Kind::drain, "Drained: its check is due, and the node has had no gap for it.");
+    record_event(state, node->id, Event::Kind::drain,
+                 recovery::health_of(*node).is_check_requested
+                     ? "Drained: an administrator has requested its check."
+                     : "Drained: its check is due, and the node has had no gap for it.");
   }
   if (action.kind == reboot && recovery::is_quarantined(*node) && node->health->stage == Stage::quarantined) {
     edit_health(state, node->id, [](NodeHealth& health) { health.stage = Stage::rebooted; });
@@ -234,16 +231,34 @@ void act_on_node(ClusterState& state, const model::NodeAction& action, const Act
   }
 }
 
-/// A job that names its nodes is no evidence for a quarantine, but its success shows that they work for its user.
+/// A job that names its nodes is no evidence for a quarantine, but its success shows that they and its GPUs work for
+/// its user.
 void end_avoidance(ClusterState& state, const Job& job) {
   const model::UserFailures* known = state.user_failures.find(job.request->user_id);
-  if (!known || known->streaks.empty()) return;
+  if (!known || (known->streaks.empty() && known->gpu_streaks.empty())) return;
   auto user = std::make_shared<model::UserFailures>(*known);
   const auto is_of_job = [&](const model::UserFailures::Streak& each) {
     const Node* node = state.node(each.node);
-    return node && job.allocation->share_on(node->id);
+    const model::NodeShare* share = node ? job.allocation->share_on(node->id) : nullptr;
+    return share &&
+           (each.gpu == model::kWholeNode || std::ranges::count(model::gpu_numbers(share->gres), each.gpu) != 0);
   };
-  if (std::erase_if(user->streaks, is_of_job) != 0) state.user_failures.set(job.request->user_id, std::move(user));
+  if (std::erase_if(user->streaks, is_of_job) + std::erase_if(user->gpu_streaks, is_of_job) != 0)
+    state.user_failures.set(job.request->user_id, std::move(user));
+}
+
+/// GPUs that have got other numbers during the run are left out.
+recovery::NodeOfRun node_of_run(const ClusterState& state, const Node& node, const model::NodeShare& share,
+                                bool with_gpus) {
+  recovery::NodeOfRun result{node.config.name, node.health};
+  if (with_gpus) result.gpus = model::gpu_numbers(share.gres);
+  if (result.gpus.empty() || has_outdated_devices(state, node, share)) return {node.config.name, node.health};
+  // One that was taken out of service under the run still counts.
+  const auto is_away = [&](std::uint32_t gpu) { return !std::ranges::binary_search(result.gpus, gpu); };
+  const std::size_t all = model::gpu_types(state.settings.gres_types, node).size();
+  const auto away = static_cast<std::size_t>(std::ranges::count_if(model::gpus_out_of_service(node), is_away));
+  result.gpus_in_service = all - std::min(all, away);
+  return result;
 }
 
 /// Returns the node that has probably caused the failure.
@@ -260,7 +275,7 @@ std::string weigh_run(ClusterState& state, const Job& job, Outcome outcome) {
   for (const model::NodeShare& share : job.allocation->shares)
     if (const Node* node = state.node(share.node);
         node && !node->removed && (!names_node || node->config.name == named))
-      nodes.push_back({node->config.name, node->health});
+      nodes.push_back(node_of_run(state, *node, share, !names_node && state.follows(Rule::judges_gpus)));
   const std::uint32_t uid = job.request->user_id;
   const model::UserFailures* known = state.user_failures.find(uid);
   model::UserFailures user = known ? *known : model::UserFailures{.user_id = uid};
@@ -277,21 +292,10 @@ std::string weigh_run(ClusterState& state, const Job& job, Outcome outcome) {
   for (const recovery::NodeOfRun& each : nodes)
     if (const Node* node = each.health ? state.node(each.name) : nullptr; node && node->health != each.health)
       edit_node(state, node->id, [&](Node& changed) { changed.health = each.health; });
-  for (const std::string& name : result.confirmed)
-    if (const Node* node = state.node(name))
-      edit_health(state, node->id, [&](NodeHealth& health) { recovery::confirm(health, uid); });
+  for (const recovery::UnitName& unit : result.confirmed)
+    if (const Node* node = state.node(unit.node))
+      edit_health(state, node->id, [&](NodeHealth& health) { recovery::confirm(health, unit.gpu, uid); });
   return names_node ? named : result.blamed_node;
-}
-
-void forget_streaks_on(ClusterState& state, const std::string& node) {
-  const auto is_there = [&](const model::UserFailures::Streak& each) { return each.node == node; };
-  PersistentMap(state.user_failures).for_each([&](std::uint64_t uid, const auto& user) {
-    if (std::ranges::none_of(user->streaks, is_there)) return true;
-    auto copy = std::make_shared<model::UserFailures>(*user);
-    std::erase_if(copy->streaks, is_there);
-    state.user_failures.set(uid, std::move(copy));
-    return true;
-  });
 }
 
 }  // namespace
@@ -317,6 +321,7 @@ void note_undrain(ClusterState& state, Node& node) {
     const Stage stage = std::exchange(health.stage, Stage::in_service);
     if (stage == Stage::draining_for_check) {
       health.check_postponed_at = state.now;
+      health.is_check_requested = false;
       return;
     }
     if (stage != Stage::in_service || health.is_reported || !recovery::suspicion(node, state.now).empty()) {
@@ -325,7 +330,12 @@ void note_undrain(ClusterState& state, Node& node) {
     }
     health.check_failure.clear();
     recovery::forget_evidence(health);
-    if (state.now - health.last_failure < model::UserFailures::kAvoidsS) forget_streaks_on(state, node.config.name);
+    TimeS last_failure = health.last_failure;
+    for (model::GpuHealth& gpu : health.gpus) {
+      last_failure = std::max(last_failure, gpu.last_failure);
+      if (gpu.is_in_service()) recovery::forget_evidence(gpu);
+    }
+    if (state.now - last_failure < model::UserFailures::kAvoidsS) forget_streaks_on(state, node.config.name);
   });
 }
 

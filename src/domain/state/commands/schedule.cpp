@@ -6,6 +6,7 @@
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "fmt/format.h"
+#include "model/gpus.hpp"
 #include "model/licenses.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -67,9 +68,12 @@ bool suspends_rivals(const ClusterState& state, const Job& job, const model::Par
          std::ranges::all_of(node.completing_jobs, yields);
 }
 
-/// What the share names of generic resources is there, and nobody else's.
+/// What the share names of generic resources is there, in service, and nobody else's.
 bool gres_fits(const ClusterState& state, const Node& node, const model::NodeShare& share) {
   if (share.gres.empty()) return true;
+  if (const model::GpuNumbers away = model::gpus_out_of_service(node);
+      !away.empty() && std::ranges::find_first_of(away, model::gpu_numbers(share.gres)) != away.end())
+    return false;
   if (!state.follows(Rule::gives_unconsumable_gres) &&
       std::ranges::any_of(share.gres, [](const auto& wanted) { return wanted.count == model::kNeverUsedUp; }))
     return false;

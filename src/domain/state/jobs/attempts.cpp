@@ -16,8 +16,9 @@ std::uint64_t attempt_key(const Attempt& attempt) { return std::uint64_t{attempt
 
 std::uint64_t attempt_weight(const Attempt& a) {
   constexpr std::size_t kBytesEach = 256;
-  return 1 +
-         (a.nodes.size() + a.account.size() + a.mcs_label.size() + a.evidence.size() + a.decision.size()) / kBytesEach;
+  const std::size_t bytes =
+      a.nodes.size() + a.account.size() + a.mcs_label.size() + a.evidence.size() + a.decision.size() + a.gpus.size();
+  return 1 + bytes / kBytesEach;
 }
 
 }  // namespace
