@@ -50,6 +50,22 @@ groups:
         annotations:
           summary: "{{ $value }} FLURM nodes are in quarantine: see flurm report nodes"
 
+      - alert: FlurmGpuQuarantined
+        expr: max(flurm_gpus_quarantined) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} GPUs are in quarantine: see flurm report nodes"
+
+      - alert: FlurmGpuSuspect
+        expr: max(flurm_gpus_suspect) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} GPUs keep failing jobs: see flurm report nodes"
+
       - alert: FlurmNodeSuspect
         expr: max(flurm_nodes_suspect) > 0
         for: 5m

@@ -1,6 +1,6 @@
 // A job whose process uses one of its two GPUs, as a mock of NVML reports.
 import assert from 'node:assert/strict';
-import {PHONE, damagedWords, photograph, show, signIn, withPage} from './browser.js';
+import {PHONE, damagedWords, photograph, press, run, show, signIn, withPage} from './browser.js';
 
 withPage("a job's charts show the use of its GPUs and of their memory", {viewport: {width: 1280, height: 1300}}, async (page, see) => {
   const chart = title => page.locator('.chart', {has: page.getByRole('heading', {name: title, exact: true})});
@@ -19,4 +19,20 @@ withPage("a job's charts show the use of its GPUs and of their memory", {viewpor
   await see('Free now');
   assert.deepEqual(await damagedWords(page, 'td'), []);
   await photograph(page, 'where-phone');
+});
+
+withPage("an administrator drains and resumes a GPU on its node's page", {viewport: {width: 1280, height: 800}}, async (page, see) => {
+  const drained = () => run('scontrol', '-d', 'show', 'node', 'n1').match(/GresDrain=(\S+)/)[1];
+  await signIn(page, 'root', 'node?name=n1');
+  await page.getByLabel('Reason').fill('<b>ECC</b> errors');
+  await press(page, 'Drain GPU 1');
+  await see('GPU 1 of n1 is drained. 1 job is still using it.');
+  await page.getByRole('cell', {name: /Drained since .*<b>ECC<\/b> errors/}).waitFor();
+  assert.match(drained(), /:1\(IDX:1\)$/);
+  await photograph(page, 'node-gpus');
+  await press(page, 'Resume GPU 1');
+  await see('GPU 1 of n1 is in service.');
+  assert.equal(drained(), 'N/A');
+  await press(page, 'Check now');
+  await see('no node check is configured');
 });

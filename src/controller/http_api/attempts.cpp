@@ -9,6 +9,7 @@
 #include "http_api/causes.hpp"
 #include "http_api/node_health.hpp"
 #include "http_api/usage_review.hpp"
+#include "recovery/gpus_of_run.hpp"
 #include "recovery/idle_gpus.hpp"
 #include "recovery/options.hpp"
 #include "recovery/retry.hpp"
@@ -62,7 +63,7 @@ std::string attempt_text(const State& state, const Attempt& attempt, const Viewe
   const bool may_be_node =
       attempt.outcome == Outcome::error || attempt.outcome == Outcome::stall || attempt.outcome == Outcome::launch;
   const std::string verdict =
-      may_be_node ? verdict_on_nodes(state, viewer, attempt.nodes, attempt.start, attempt.end) : "";
+      may_be_node ? verdict_on_nodes(state, viewer, attempt.nodes, attempt.start, attempt.end, attempt.gpus) : "";
   std::string text = how_it_ended(state, attempt, viewer);
   for (const std::string& part : {visible_evidence(viewer, attempt.evidence), verdict, attempt.decision})
     if (!part.empty()) text += " " + part;
@@ -78,6 +79,7 @@ Json attempt_json(const State& state, const Attempt& attempt, const Viewer& view
       .set("end_time", attempt.end)
       .set("run_seconds", attempt.run_s())
       .set("nodes", attempt.nodes)
+      .set("gpus", attempt.gpus)
       .set("outcome", model::outcome_name(attempt.outcome))
       .set("exit_code", exit_code_text(attempt.exit_code))
       .set("failed_node", attempt.failed_node)
@@ -87,7 +89,8 @@ Json attempt_json(const State& state, const Attempt& attempt, const Viewer& view
 
 std::string attempt_line(const State& state, const Attempt& attempt, const Viewer& viewer, std::string_view name) {
   return printable(fmt::format("  {:>3}  {}  {:>10}  {}  {}", name, local_time_text(attempt.start),
-                               span_text(attempt.run_s()), attempt.nodes, attempt_text(state, attempt, viewer))) +
+                               span_text(attempt.run_s()), recovery::nodes_with_gpus(attempt.nodes, attempt.gpus),
+                               attempt_text(state, attempt, viewer))) +
          "\n";
 }
 
@@ -246,7 +249,8 @@ void add_attempts(Report& report, const State& state, const Viewer& viewer, cons
   add_idle_gpu_status(report, job, now);
   const AttemptList attempts = attempts_of(state, job);
   const auto is_notable = [&](const Attempt* each) {
-    return each->restart_count != 0 || !has_finished_run(job) || !each->decision.empty() || !each->evidence.empty();
+    return each->restart_count != 0 || !has_finished_run(job) || !each->decision.empty() || !each->evidence.empty() ||
+           !each->gpus.empty();
   };
   add_timeline(report, state, viewer, attempts, std::ranges::any_of(attempts, is_notable));
   add_retry_status(report, viewer, job);

@@ -23,7 +23,7 @@ struct EarlierRuns {
 EarlierRuns earlier_runs(const State& state, const model::Job& job);
 
 /// Adds `attempts`, `retry` and `idle_gpus` to the explanation of a job. The text has them only if there is more to say
-/// than that the job ran once.
+/// than that the job ran once without GPUs.
 void add_attempts(Report& report, const State& state, const Viewer& viewer, const model::Job& job, TimeS now);
 
 /// If the job, which may be one of accounting, has ended with this outcome.

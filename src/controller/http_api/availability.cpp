@@ -206,7 +206,11 @@ class AvailabilityReport {
     std::vector<std::string> names;
     for (const model::UserFailures::Streak& streak : user->streaks)
       if (streak.avoids_at(now_) && streak.paused_until(now_) > now_) names.push_back(streak.node);
-    return compress_hosts_sorted(names);
+    std::string text = compress_hosts_sorted(names);
+    for (const model::UserFailures::Streak& streak : user->gpu_streaks)
+      if (streak.avoids_at(now_) && streak.paused_until(now_) > now_ && std::ranges::count(names, streak.node) == 0)
+        text += fmt::format("{}GPU {} of {}", text.empty() ? "" : ", and ", streak.gpu, streak.node);
+    return text;
   }
 
   Json free_resources(const PartitionAnswer& answer) {

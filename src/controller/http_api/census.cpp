@@ -1,9 +1,25 @@
 // http_api/census.cpp — see census.hpp.
 #include "http_api/census.hpp"
 
+#include "model/gpus.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 
 namespace flurm::api {
+namespace {
+
+std::int64_t unused_gpus_out_of_service(const State& state, const model::Node& node) {
+  model::GpuNumbers gpus = model::gpus_out_of_service(node);
+  if (gpus.empty()) return 0;
+  for (const auto* ids : {&node.jobs, &node.completing_jobs})
+    for (const JobId id : *ids) {
+      const model::Job* job = state.job(id);
+      if (const auto* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr)
+        for (const std::uint32_t gpu : model::gpu_numbers(share->gres)) std::erase(gpus, gpu);
+    }
+  return std::ssize(gpus);
+}
+
+}  // namespace
 
 void Census::update(const State& state) {
   PersistentMap<model::Job>::diff(last_jobs_, state.jobs, [&](std::uint64_t, const auto& before, const auto& after) {
@@ -16,7 +32,7 @@ void Census::update(const State& state) {
     const bool is_silent = node->has(model::node_flag::no_respond) && !node->asleep();
     const bool is_faulty = node->has(model::node_flag::drain) && flurm::state::is_fault_reason(node->reason);
     count(counted_[id] = {node_state(*node), !node->jobs.empty(), is_silent, is_faulty, capacity_of(state, *node),
-                          load_of(state, *node)},
+                          load_of(state, *node), unused_gpus_out_of_service(state, *node)},
           1);
   });
   last_jobs_ = state.jobs;
@@ -51,6 +67,8 @@ void Census::count(const CountedNode& node, std::int64_t sign) {
     allocated.*what += sign * used;
     rest.*what += sign * (node.all.*what - used);
   }
+  rest.gpus -= sign * node.withheld_gpus;
+  unavailable.gpus += sign * node.withheld_gpus;
 }
 
 }  // namespace flurm::api

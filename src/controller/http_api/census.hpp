@@ -30,6 +30,7 @@ class Census {
     std::string_view state;
     bool has_jobs = false, is_silent = false, is_faulty = false;
     Load all, used;
+    std::int64_t withheld_gpus = 0;  ///< out of service, and without a job
   };
   void count(const model::Job& job, std::int64_t sign);
   void count(const CountedNode& node, std::int64_t sign);

@@ -130,17 +130,24 @@ void add_reliability(Exposition& out, const Observed& now) {
   out.gauge("jobs_stalled", "Running jobs that have stalled").value(now.census.stalled);
   out.counter("node_health_events_total", "Suspects, quarantines, checks and other events of the nodes' health");
   add_counts(out, totals.node_events, "event", Event::suspect, Event::resume, model::event_name);
-  std::size_t suspects = 0, failed_checks = 0;
+  std::size_t suspects = 0, failed_checks = 0, suspect_gpus = 0, drained_gpus = 0;
   now.state.nodes.for_each([&, time = io::now()](std::uint64_t, const auto& node) {
     if (node->removed || !node->health) return true;
     if (!node->health->check_failure.empty()) ++failed_checks;
     if (node->health->is_reported && !recovery::is_quarantined(*node) && !recovery::suspicion(*node, time).empty())
       ++suspects;
+    for (const model::GpuHealth& gpu : node->health->gpus) {
+      if (gpu.is_reported && recovery::is_suspect_gpu(*node, gpu, time)) ++suspect_gpus;
+      if (gpu.stage == model::GpuHealth::Stage::drained) ++drained_gpus;
+    }
     return true;
   });
   out.gauge("nodes_quarantined", "Nodes in quarantine").value(recovery::count_quarantined(now.state.nodes));
   out.gauge("nodes_suspect", "Nodes that were reported as suspects, and are not in quarantine").value(suspects);
   out.gauge("nodes_check_failed", "Nodes whose last check has failed").value(failed_checks);
+  out.gauge("gpus_quarantined", "GPUs in quarantine").value(recovery::count_quarantined_gpus(now.state.nodes));
+  out.gauge("gpus_suspect", "GPUs that were reported as suspects, and are in service").value(suspect_gpus);
+  out.gauge("gpus_drained", "GPUs that an administrator has drained").value(drained_gpus);
   out.gauge("last_backup_time_seconds", "When the newest backup was written, as a Unix timestamp; 0 if there is none")
       .value(totals.last_backup.v);
 }

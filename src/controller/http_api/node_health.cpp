@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "base/hostlist.hpp"
+#include "http_api/gpus.hpp"
 #include "http_api/usage_review.hpp"
 #include "recovery/evidence.hpp"
+#include "recovery/gpus_of_run.hpp"
 #include "translate/node_actions.hpp"
 
 namespace flurm::api {
@@ -55,7 +57,8 @@ NodeStatus status_of_node(const model::Node& node, const conf::RecoveryPolicy& p
                                    : mode == PolicyMode::report    ? "the policy is in mode report"
                                                                    : "the max of BadNodes is reached")};
   if (health.check_job.v != 0) return {"checking", fmt::format("Check job {} is running.", health.check_job.v)};
-  if (recovery::is_draining_for_check(node)) return {"draining", "Its check starts when its jobs have ended."};
+  if (recovery::is_draining_for_check(node) || (health.is_check_requested && is_covered))
+    return {"draining", "Its check starts when its jobs have ended."};
   if (avoiding != 0) return {"avoided", fmt::format("The runs of {} keep failing here.", count_text(avoiding, "user"))};
   if (const TimeS deadline = recovery::check_deadline(rule, view, node);
       is_covered && deadline < view.now && !node.asleep())
@@ -84,6 +87,26 @@ std::string_view verdict_of(const model::NodeHealth::Event& event) {
                                       : "";
 }
 
+/// The unit's first quarantine that is related to the run, or else its last other verdict; null if it has none.
+const model::NodeHealth::Event* verdict_on_unit(const Viewer& viewer, const model::Node& node, std::uint32_t gpu,
+                                                TimeS start, TimeS end) {
+  using Kind = model::NodeHealth::Event::Kind;
+  constexpr std::int64_t kRelatedS = std::int64_t{24} * 3600;
+  const model::GpuHealth* known = node.health->find_gpu(gpu);
+  const bool is_quarantined = known ? known->is_quarantined() : recovery::is_quarantined(node);
+  const model::NodeHealth::Event* found = nullptr;
+  for (const model::NodeHealth::Event& event : node.health->events) {
+    if (event.gpu != gpu || event.time < start || (event.time == start && event.kind == Kind::resume)) continue;
+    if (event.time > end + kRelatedS || event.kind == Kind::resume) break;
+    // sinfo and `flurm gpu list` show a present quarantine too.
+    const bool is_present = event.kind == Kind::quarantine && is_quarantined;
+    if (verdict_of(event).empty() || !viewer.may(is_present ? Action::view_nodes : Action::view_node_events)) continue;
+    found = &event;
+    if (event.kind == Kind::quarantine) break;
+  }
+  return found;
+}
+
 Json status_json(const model::Node& node, const NodeStatus& status) {
   return Json::object()
       .set("node", node.config.name)
@@ -108,8 +131,15 @@ void add_node_health(Report& report, const State& state, const Viewer& viewer, c
     status = *outage;
   else if (outage && (outage->word == "down" || !recovery::is_quarantined(node)))
     status.text = outage->text + " " + status.text;
+  const std::vector<GpuStatus> gpus =
+      gpu_problems(state, node, policy, gpu_avoiders(state, policy, now), may_see_failures, now);
+  const bool has_only_gpu_problems = status.word == "ok" && !gpus.empty();
+  if (has_only_gpu_problems)
+    status = {"degraded", fmt::format("The node is in service, but {} attention.",
+                                      gpus.size() == 1 ? "one GPU needs" : count_text(gpus.size(), "GPU") + " need")};
   std::string text = "\nHealth\n  " + printable(status.text) + "\n";
-  if (!evidence.empty() && status.word != "suspect" && status.word != "quarantined")
+  for (const GpuStatus& gpu : gpus) text += fmt::format("  GPU {}: {}\n", gpu.number, printable(gpu.text));
+  if (!evidence.empty() && status.word != "suspect" && status.word != "quarantined" && !has_only_gpu_problems)
     text += fmt::format("  Too little evidence for a quarantine: {}.\n", evidence);
   if (recovery::check_partition(policy.node_check, view, node.id)) {
     const std::string deadline = local_time_text(recovery::check_deadline(policy.node_check, view, node));
@@ -130,6 +160,7 @@ void add_node_health(Report& report, const State& state, const Viewer& viewer, c
 Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, TimeS now) {
   const recovery::NodeView view = ctld::node_view(state, now);
   auto avoiding = avoiding_users(state, policy, now);
+  const GpuAvoiders avoiders = gpu_avoiders(state, policy, now);
   Json list = Json::list();
   std::string lines;
   std::size_t all = 0, listed = 0;
@@ -137,10 +168,16 @@ Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, 
     if (node->removed) return true;
     ++all;
     const NodeStatus status = status_of_node(*node, policy, view, avoiding[node->config.name]);
-    if (status.word == "ok") return true;
+    const std::vector<GpuStatus> gpus = gpu_problems(state, *node, policy, avoiders, true, now);
+    if (status.word == "ok" && gpus.empty()) return true;
     ++listed;
-    list.add(status_json(*node, status));
-    lines += fmt::format("{:<16} {:<12} {}\n", node->config.name, status.word, printable(status.text));
+    const auto add = [&](const NodeStatus& each, std::optional<std::uint32_t> gpu) {
+      list.add(status_json(*node, each).set("gpu", gpu));
+      lines += fmt::format("{:<16} {:<12} {}\n", node->config.name + (gpu ? fmt::format(":{}", *gpu) : ""), each.word,
+                           printable(each.text));
+    };
+    if (status.word != "ok") add(status, std::nullopt);
+    for (const GpuStatus& gpu : gpus) add({gpu.word, gpu.text}, gpu.number);
     return true;
   });
   const std::string_view bad_nodes = conf::mode_name(policy.bad_nodes.mode),
@@ -156,23 +193,20 @@ Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, 
 }
 
 std::string verdict_on_nodes(const State& state, const Viewer& viewer, const std::string& nodes, TimeS start,
-                             TimeS end) {
-  using Kind = model::NodeHealth::Event::Kind;
-  constexpr std::int64_t kRelatedS = std::int64_t{24} * 3600;
+                             TimeS end, std::string_view gpus) {
   std::string text;
   for (const std::string& name : expand_hosts(nodes).value_or(std::vector<std::string>())) {
     const model::Node* node = state.node(name);
-    if (!node || !node->health) continue;
-    for (const model::NodeHealth::Event& event : node->health->events) {
-      if (event.time < start || (event.time == start && event.kind == Kind::resume)) continue;
-      if (event.time > end + kRelatedS || event.kind == Kind::resume) break;
-      // sinfo shows a present quarantine too.
-      const bool is_present = event.kind == Kind::quarantine && recovery::is_quarantined(*node);
-      if (verdict_of(event).empty() || !viewer.may(is_present ? Action::view_nodes : Action::view_node_events))
-        continue;
-      text =
-          fmt::format("Node {} {} at {}, and may be the cause.", name, verdict_of(event), local_time_text(event.time));
-      if (event.kind == Kind::quarantine) return text;
+    if (!node || !node->health || node->health->events.empty()) continue;
+    model::GpuNumbers units = node->health->gpus.empty() ? model::GpuNumbers() : recovery::gpus_on_node(gpus, name);
+    units.push_back(model::kWholeNode);
+    for (const std::uint32_t gpu : units) {
+      const model::NodeHealth::Event* event = verdict_on_unit(viewer, *node, gpu, start, end);
+      if (!event) continue;
+      text = fmt::format("{} {} {} at {}, and may be the cause.",
+                         gpu == model::kWholeNode ? "Node" : fmt::format("GPU {} of", gpu), name, verdict_of(*event),
+                         local_time_text(event->time));
+      if (event->kind == model::NodeHealth::Event::Kind::quarantine) return text;
     }
   }
   return text;
@@ -182,15 +216,19 @@ void add_failed_nodes(Report& report, const State& state, PolicyMode mode, const
   const model::UserFailures* user = mode == PolicyMode::off ? nullptr : state.user_failures.find(job.request->user_id);
   if (!user || !(job.state.pending() || job.state.base == model::JobBase::failed)) return;
   Json list = Json::list();
-  for (const Streak& streak : user->streaks) {
+  std::vector<Streak> streaks = user->streaks;
+  std::ranges::copy(user->gpu_streaks, std::back_inserter(streaks));
+  for (const Streak& streak : streaks) {
     if (!streak.avoids_at(now)) continue;
+    const auto gpu = streak.gpu == model::kWholeNode ? std::nullopt : std::optional(streak.gpu);
     const TimeS until = streak.paused_until(job.state.pending() ? job.submit_time : now, model::array_id_of(job));
     const std::string text = fmt::format(
-        "The last {} runs of this user on {} failed. {}The user's jobs prefer other nodes until one succeeds there.",
-        streak.failures, streak.node,
-        until > now ? fmt::format("It is paused for this user until {}. ", local_time_text(until)) : "");
+        "The last {} runs of this user on {} failed. {}The user's jobs prefer other {} until one succeeds there.",
+        streak.failures, gpu ? fmt::format("GPU {} of {}", *gpu, streak.node) : streak.node,
+        until > now ? fmt::format("It is paused for this user until {}. ", local_time_text(until)) : "",
+        gpu ? "GPUs" : "nodes");
     report.text += fmt::format("{}  {}\n", list.empty() ? "\nFailing nodes\n" : "", text);
-    list.add(Json::object().set("node", streak.node).set("is_avoided", true).set("text", text));
+    list.add(Json::object().set("node", streak.node).set("gpu", gpu).set("is_avoided", true).set("text", text));
   }
   if (!list.empty()) report.json.set("failed_nodes", list);
 }

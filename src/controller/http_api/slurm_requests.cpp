@@ -74,16 +74,13 @@ http::Response outcome_of(const ctld::Answer& answer) {
 }
 
 Result<rpc::Request> node_update(const Asked& asked) {
-  constexpr std::size_t kReasonMax = 1024;
   FLURM_TRY(const Arguments arguments, Arguments::parse(asked.request.body));
   auto update = std::make_shared<wire::UpdateNode>();
   update->node_names = asked.subject;
   update->node_state = model::node_flag::resume;
   if (asked.request.path.ends_with("/drain")) {
     update->node_state = model::node_flag::drain;
-    update->reason = printable(trimmed(arguments.text("reason"), " \t\r\n"));
-    if (update->reason->empty() || update->reason->size() > kReasonMax)
-      return fail(Errc::einval, "a reason of 1 to {} bytes is required", kReasonMax);
+    FLURM_TRY(update->reason, drain_reason(arguments));
   }
   rpc::Request request;
   request.header.msg_type = wire::MsgType::REQUEST_UPDATE_NODE;
@@ -119,6 +116,14 @@ io::Task<http::Response> change_job(ctld::Controller& controller, const Asked& a
   auto answering = dispatch_for(controller, asked, request_for(path.substr(path.rfind('/') + 1), asked.subject));
   const ctld::Answer answer = co_await answering;
   co_return outcome_of(answer);
+}
+
+Result<std::string> drain_reason(const Arguments& arguments) {
+  constexpr std::size_t kReasonMax = 1024;
+  std::string reason = printable(trimmed(arguments.text("reason"), " \t\r\n"));
+  if (reason.empty() || reason.size() > kReasonMax)
+    return fail(Errc::einval, "a reason of 1 to {} bytes is required", kReasonMax);
+  return reason;
 }
 
 bool may_release(const State& state, const Viewer& viewer, const model::Job& job) {

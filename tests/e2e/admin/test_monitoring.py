@@ -30,6 +30,8 @@ TROUBLES = {
     "FlurmNodesDrained": {'flurm_nodes_in_state{state="drained"}': ("1+0", "1+0"),
                           'flurm_nodes_in_state{state="draining"}': ("0+0", "1+0"),
                           "flurm_nodes_total": ("10+0", "10+0")},
+    "FlurmGpuQuarantined": {"flurm_gpus_quarantined": ("0+0", "1+0")},
+    "FlurmGpuSuspect": {"flurm_gpus_suspect": ("0+0", "1+0")},
     "FlurmNodeQuarantined": {"flurm_nodes_quarantined": ("0+0", "1+0")},
     "FlurmNodeSuspect": {"flurm_nodes_suspect": ("0+0", "1+0")},
     "FlurmBackupOld": {"flurm_last_backup_time_seconds": ("60+0", "0+0"),

@@ -27,9 +27,12 @@ export const requested = ({options, submit_line, command: program, work_dir, std
 const FAULTS = ['error', 'oom', 'timeout', 'stall', 'launch', 'node', 'idle_gpus'];
 
 // `heading` and `name` are those of the first column.
-export const attemptTable = (attempts, heading, name) => table([heading, 'Started', 'Duration', 'Nodes', 'Outcome'], attempts.map(each => [
-  name(each), moment(each.start_time), span(each.run_seconds), each.nodes,
-  el('span', {class: FAULTS.includes(each.outcome) ? 'bad' : null}, each.text)]));
+export const attemptTable = (attempts, heading, name) => {
+  const hasGpus = attempts.some(each => each.gpus);
+  return table([heading, 'Started', 'Duration', 'Nodes', ...hasGpus ? ['GPUs'] : [], 'Outcome'], attempts.map(each => [
+    name(each), moment(each.start_time), span(each.run_seconds), each.nodes, ...hasGpus ? [each.gpus] : [],
+    el('span', {class: FAULTS.includes(each.outcome) ? 'bad' : null}, each.text)]));
+};
 
 export const explained = ({job, summary, failure, cause, obstacles, changes, eligible, start, priority, used, advice, federation, attempts, retry,
   idle_gpus, failed_nodes, array, step_failure, progress}, hasCharts) => [

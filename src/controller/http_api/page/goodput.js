@@ -31,7 +31,7 @@ function report(all) {
 }
 
 const attention = health => health?.nodes.length > 0 && el('div', {class: 'wrapped'}, section('Nodes that need attention', note(health.summary),
-  table(['Node', 'Status', 'Details'], health.nodes.map(each => [nodeLink(each.node), each.status, each.text]))));
+  table(['Node', 'Status', 'Details'], health.nodes.map(each => [[nodeLink(each.node), each.gpu != null && `, GPU ${each.gpu}`], each.status, each.text]))));
 
 export function goodput(main, parameters) {
   const days = field(el('select', {'aria-label': 'Period'}, options([[1, 'Today'], ['', 'Last 7 days'], [30, 'Last 30 days'], [365, 'Last year']])),

@@ -2,6 +2,7 @@
 import {ask, cluster, polled} from './cluster.js';
 import {count, definitions, el, field, fill, hosts, jobLink, jobState, memory, meter, moment, note, searchBox, section, sum, table} from './dom.js';
 import {attemptTable} from './explanation.js';
+import {gpuTable} from './gpus.js';
 
 const RESOURCES = [['cpus', 'CPUs', count], ['memory_mib', 'memory', memory], ['gpus', 'GPUs', count]];
 const TILES_MAX = 2000;
@@ -58,25 +59,34 @@ const healthOf = health => health && (health.status !== 'ok' || health.events.le
 export function node(main, parameters) {
   const name = parameters.get('name') ?? '', path = `api/nodes/${encodeURIComponent(name)}`;
   const details = polled(path, 5, update), reservations = polled('api/reservations', 5, update);
-  const history = polled(`${path}/attempts`, 30, update);
+  const history = polled(`${path}/attempts`, 30, update), gpus = polled(`${path}/gpus`, 5, update);
   const failure = el('p', {class: 'bad', role: 'alert'}), body = el('div', {class: 'stack'});
   const reason = el('input', {'aria-label': 'Reason', placeholder: 'Reason', required: '', maxlength: 250});
-  function change(action) {
-    failure.textContent = '';
-    ask(`${path}/${action}`, 'POST', {reason: reason.value}).then(() => reason.value = '', error => failure.textContent = error.message);
+  const result = el('p', {role: 'status'});
+  let changes = 0;
+  function change(action, numbers) {
+    if (action === 'drain-gpus' && !reason.reportValidity()) return false;
+    failure.textContent = result.textContent = '';
+    ask(`${path}/${action}`, 'POST', {reason: reason.value, gpus: numbers}).then(({message}) => {
+      [reason.value, result.textContent] = ['', message === 'done' ? '' : message];
+      changes += 1;
+      update();
+    }, error => failure.textContent = error.message);
     return false;
   }
   const resume = el('button', {type: 'button', onclick: () => change('resume')}, 'Resume');
-  const form = el('form', {class: 'tools', hidden: '', onsubmit: () => change('drain')}, reason, el('button', {}, 'Drain'), resume);
-  main.append(el('div', {class: 'tools'}, el('h1', {}, name), cluster.about.administrator && form), failure, body);
+  const form = el('form', {class: 'tools', hidden: '', onsubmit: () => change('drain')}, reason, el('button', {}, 'Drain'), resume,
+    el('button', {type: 'button', onclick: () => change('check')}, 'Check now'));
+  main.append(el('div', {class: 'tools'}, el('h1', {}, name), cluster.about.administrator && form), failure, result, body);
 
   function update() {
     const {value, error} = details(cluster.nodes.get(name)), {reservations: all, reserved_nodes = ''} = reservations().value ?? {};
     form.hidden = !value?.node;
     resume.hidden = !['drained', 'draining', 'down'].includes(value?.node?.state);
     if (!value?.node) return fill(body, note(error ?? 'Loading…'));
-    const past = history(`${value.jobs.length} ${value.node.state}`).value;
+    const version = `${value.jobs.length} ${value.node.state} ${changes}`, past = history(version).value;
     fill(body, nodeFacts(value, hosts(reserved_nodes).includes(name)), healthOf(past?.health),
+      value.node.gpus > 0 && gpuTable(gpus(version).value?.gpus, cluster.about.administrator && change),
       reservationTable(all?.filter(each => hosts(each.nodes).includes(name))),
       value.jobs.length > 0 && section('Jobs', table(['Job', 'Name', 'User', 'State', 'Ends by'],
         value.jobs.map(job => [jobLink(job), job.name, job.user, jobState(job), job.state !== 'SUSPENDED' && moment(job.end_time)]))),

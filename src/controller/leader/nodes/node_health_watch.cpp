@@ -35,6 +35,14 @@ void log_avoided_nodes(const model::UserFailures* before, const model::UserFailu
            {"failures", streak.failures},
            {"mode", conf::mode_name(mode)}});
   }
+  for (const model::UserFailures::Streak& streak : user.gpu_streaks) {
+    const auto is_known = [&](const auto& each) {
+      return each.is_avoided && each.node == streak.node && each.gpu == streak.gpu;
+    };
+    if (streak.is_avoided && !(before && std::ranges::any_of(before->gpu_streaks, is_known)))
+      log(Level::warn, "node.gpu_avoided",
+          {{"node", streak.node}, {"gpu", streak.gpu}, {"uid", user.user_id}, {"failures", streak.failures}});
+  }
 }
 
 }  // namespace
