@@ -14,6 +14,7 @@
 #include "cli/config_versions.hpp"
 #include "cli/control.hpp"
 #include "cli/drain.hpp"
+#include "cli/gpu.hpp"
 #include "cli/help.hpp"
 #include "cli/history.hpp"
 #include "cli/layout.hpp"
@@ -320,14 +321,18 @@ void observing_commands(CLI::App& app, int& status) {
   add(app, "health",
       "print one line for monitoring; exit status 0 (healthy), 1 (degraded), 2 (unhealthy) or 3 (unknown)")
       ->callback([&] { status = check_health(options); });
-  static std::string node;
+  static std::string node, checked_node;
   auto* nodes = add(app, "nodes", "show the allocated resources of each node");
   nodes->add_option("--test", node, "ask this node to register, and report what fails")
       ->type_name("NODE")
       ->excludes("--json", "--controller");
+  nodes->add_option("--check", checked_node, "run NodeCheck on this node now; a busy node is drained first")
+      ->type_name("NODE")
+      ->excludes("--json", "--controller", "--test");
   nodes->callback([&status, list = page("/api/nodes", false)] {
-    if (node.empty()) return list();
-    status = order_and_print(options.local_dir, "/api/nodes/test", {{"name", node}});
+    if (node.empty() && checked_node.empty()) return list();
+    status = node.empty() ? request_node_check(options.local_dir, checked_node)
+                          : order_and_print(options.local_dir, "/api/nodes/test", {{"name", node}});
   });
   add(app, "inspect", "show a controller's memory use, queues and timings")->callback(page("/api/inspect", true));
   auto* scheduler = app.add_subcommand("scheduler", "inspect or trigger the scheduler");
@@ -364,7 +369,7 @@ void report_commands(CLI::App& app, int& status) {
       throw CLI::ValidationError("--until", "expected a date such as 2026-01-31");
     status = report(print_report(options, "/api/goodput", false, fmt::format("days={}&until={}&", days, until)));
   });
-  add("nodes", "list the nodes that are suspect, quarantined, avoided or due for a check")->callback([&] {
+  add("nodes", "list the nodes and GPUs that are suspect, quarantined, avoided or due for a check")->callback([&] {
     status = report(print_report(options, "/api/node-health", false));
   });
 }
@@ -631,6 +636,7 @@ int run(int argc, char** argv) {
   local_commands(app, status);
   cluster_commands(app, status);
   administration_commands(app, status);
+  gpu_commands(app, status);
   backup_commands(app, status);
   migrate_commands(app, status);
   history_commands(app, status);

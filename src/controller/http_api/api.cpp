@@ -10,6 +10,8 @@
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
 #include "http_api/goodput.hpp"
+#include "http_api/gpu_requests.hpp"
+#include "http_api/gpus.hpp"
 #include "http_api/history.hpp"
 #include "http_api/job_questions.hpp"
 #include "http_api/limits.hpp"
@@ -228,6 +230,11 @@ class Api::Routes {
         {"/api/nodes/{node}/attempts", view_nodes, history, Kind::list, node_attempts},
         {"/api/nodes/{node}/drain", change_cluster, present, Kind::order, nullptr, change_node},
         {"/api/nodes/{node}/resume", change_cluster, present, Kind::order, nullptr, change_node},
+        {"/api/nodes/{node}/check", change_cluster, present, Kind::order, nullptr, request_node_check},
+        {"/api/nodes/{node}/drain-gpus", change_cluster, present, Kind::order, nullptr, change_gpus},
+        {"/api/nodes/{node}/resume-gpus", change_cluster, present, Kind::order, nullptr, change_gpus},
+        {"/api/nodes/{node}/gpus", view_nodes, history, Kind::detail, gpus},
+        {"/api/gpus", view_nodes, history, Kind::list, gpus},
         {"/api/node-health", view_node_events, history, Kind::list, node_health},
         {"/api/goodput", view_usage, history, Kind::accounting, goodput},
         {"/api/reservations", view_reservations, present, Kind::query, nullptr, reservation_list},
@@ -366,6 +373,10 @@ class Api::Routes {
   }
   static http::Response node_health(Routes& self, const Asked& asked) {
     return asked.answer(node_health_list(*asked.state, self.controller_.recovery_policy, io::now()));
+  }
+  static http::Response gpus(Routes& self, const Asked& asked) {
+    return asked.answer(
+        gpu_list(*asked.state, asked.viewer, self.controller_.recovery_policy, asked.subject, io::now()));
   }
   static http::Response goodput(Routes& self, const Asked& asked) {
     UserNames names(self.controller_.users);

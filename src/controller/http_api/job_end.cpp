@@ -3,6 +3,7 @@
 
 #include "http_api/attempts.hpp"
 #include "http_api/node_health.hpp"
+#include "recovery/gpus_of_run.hpp"
 
 namespace flurm::api {
 
@@ -18,7 +19,8 @@ std::optional<Failure> cause_of_end(const State& state, const Viewer& viewer, co
   if (kind == "preempted")
     failure->text = fmt::format("The job was preempted by {}.", preemptor_text(state, viewer, job));
   if (kind != "exit_code" && kind != "signal" && kind != "output_file" && kind != "stall") return failure;
-  const std::string verdict = verdict_on_nodes(state, viewer, job.allocation->nodes, job.start_time, job.end_time);
+  const std::string verdict = verdict_on_nodes(state, viewer, job.allocation->nodes, job.start_time, job.end_time,
+                                               recovery::gpus_of_run(*job.allocation, state.nodes));
   if (!verdict.empty()) failure->text += " " + verdict;
   return failure;
 }

@@ -38,6 +38,8 @@ std::string action_of(const Command& command) {
                  [](const UpdateStep&) { return "step.update"; },
                  [](const UpdateNodes&) { return "node.update"; },
                  [](const RebootNodes&) { return "node.reboot"; },
+                 [](const UpdateGpus& c) { return c.drains ? "gpu.drain" : "gpu.resume"; },
+                 [](const RequestNodeCheck&) { return "node.check"; },
                  [](const AddNodes&) { return "node.create"; },
                  [](const RemoveNode&) { return "node.delete"; },
                  [](const PutPartition& c) { return c.create ? "partition.create" : "partition.update"; },
@@ -83,6 +85,8 @@ class Targets {
   }
   void operator()(const UpdateNodes& c) { add_unchanged_nodes(c.nodes); }
   void operator()(const RebootNodes& c) { add_unchanged_nodes(c.nodes); }
+  void operator()(const UpdateGpus& c) { add_unchanged_nodes({c.node}); }
+  void operator()(const RequestNodeCheck& c) { add_unchanged_nodes({c.node}); }
   void operator()(const PutPartition& c) { add_unchanged(Kind::partition, c.partition.name); }
   void operator()(const PutReservation&) { add_unchanged(Kind::reservation, reply_.text); }
   void operator()(const ChangeSignIns& c) {

@@ -6,6 +6,7 @@
 
 #include "base/hostlist.hpp"
 #include "recovery/options.hpp"
+#include "recovery/gpus_of_run.hpp"
 #include "recovery/stall.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -120,7 +121,9 @@ void record_attempt(ClusterState& state, JobId id, std::string decision) {
                       .evidence = job.recovery ? job.recovery->evidence : "",
                       .decision = decision.empty() ? why_no_retry(state, job, outcome) : std::move(decision),
                       .preempted_by = job.recovery ? job.recovery->preempted_by : JobId{0},
-                      .suspended_s = state.follows(Rule::details_attempts) ? suspended_in_run_s(job) : 0},
+                      .suspended_s = state.follows(Rule::details_attempts) ? suspended_in_run_s(job) : 0,
+                      .gpus = state.follows(Rule::judges_gpus) ? recovery::gpus_of_run(*job.allocation, state.nodes)
+                                                               : ""},
                      state.follows(Rule::shares_attempts));
   // The work of a run that has written its checkpoint is not lost.
   const bool has_checkpoint = outcome == Outcome::time && recovery::is_checkpointing(job, job.end_time);
