@@ -28,8 +28,8 @@ void ArraySummary::add_past(const model::Job& task) {
   const model::TaskSet& several = task.array->pending;
   const std::uint32_t number = several.empty() ? task.array->task : several.first();
   const std::optional<state::TaskResult> result = state::result_of_task(state_, array_, number);
-  const bool is_counted = result && has_purged_ &&
-                          (result != state::TaskResult::failed || state::failed_task(state_, array_, number));
+  const bool is_counted =
+      result && has_purged_ && (result != state::TaskResult::failed || state::failed_task(state_, array_, number));
   if (!is_counted && !state_.array_task(array_, number)) add(task);
 }
 

@@ -192,8 +192,8 @@ Report node_health_list(const State& state, const conf::RecoveryPolicy& policy, 
           summary + (lines.empty() ? "\n" : fmt::format("\n\n{:<16} {:<12} DETAILS\n{}", "NODE", "STATUS", lines))};
 }
 
-std::string verdict_on_nodes(const State& state, const Viewer& viewer, const std::string& nodes, TimeS start,
-                             TimeS end, std::string_view gpus) {
+std::string verdict_on_nodes(const State& state, const Viewer& viewer, const std::string& nodes, TimeS start, TimeS end,
+                             std::string_view gpus) {
   std::string text;
   for (const std::string& name : expand_hosts(nodes).value_or(std::vector<std::string>())) {
     const model::Node* node = state.node(name);

@@ -17,7 +17,7 @@ void add_failed_nodes(Report& report, const State& state, conf::PolicyMode mode,
 
 /// For a run that failed on these nodes: a sentence if one of them, or one of its GPUs, was found bad during the run or
 /// within a day of its end, and otherwise nothing. `gpus`: as in an attempt.
-std::string verdict_on_nodes(const State& state, const Viewer& viewer, const std::string& nodes, TimeS start,
-                             TimeS end, std::string_view gpus = {});
+std::string verdict_on_nodes(const State& state, const Viewer& viewer, const std::string& nodes, TimeS start, TimeS end,
+                             std::string_view gpus = {});
 
 }  // namespace flurm::api

@@ -78,7 +78,7 @@ struct Reservation {
   TimeS changed_at;                     // the last change since `start` that matters to accounting
   ScriptsRun scripts = ScriptsRun::untracked;
   std::optional<std::int32_t> utc_offset_s{};  // of the local time at `start`; unknown in formats before 19
-  JobId kept_for{};  // only in those that a scheduling pass makes of model::KeptNodes; not stored
+  bool is_kept = false;  // a scheduling pass has made it of model::KeptNodes; not stored
 
   bool operator==(const Reservation&) const = default;
 

@@ -16,11 +16,15 @@ class KeptNodesTest : public testing::Test {
     busy = w.submit(job().exclusive().on("n2").minutes(600));
     w.step();
     earlier = w.submit(job().exclusive().minutes(1));
-    keeper = w.submit(job().nodes(2).minutes(600));
-    auto changed = std::make_shared<model::Job>(*w.view.pending.find(keeper.v));
-    changed->recovery.emplace().kept = {.until = w.now + 300, .shares = {{.node = 0, .cpus = 2, .cores = {3}}}};
-    w.view.pending.set(keeper.v, changed);
-    w.view.keeping.set(keeper.v, changed);
+    keeper = submit_keeping({.node = 0, .cpus = 2, .cores = {3}});
+  }
+  JobId submit_keeping(const model::NodeShare& share) {
+    const JobId id = w.submit(job().nodes(2).minutes(600));
+    auto changed = std::make_shared<model::Job>(*w.view.pending.find(id.v));
+    changed->recovery.emplace().kept = {.until = w.now + 300, .shares = {share}};
+    w.view.pending.set(id.v, changed);
+    w.view.keeping.set(id.v, changed);
+    return id;
   }
   std::vector<JobId> starts_after(std::int64_t seconds) {
     w.now = w.now + seconds;
@@ -49,6 +53,12 @@ TEST_F(KeptNodesTest, other_jobs_get_only_the_rest_until_the_time_is_over) {
 TEST_F(KeptNodesTest, the_job_gets_the_first_replacement) {
   w.view.active.erase(busy.v);
   EXPECT_EQ(starts_after(1), std::vector{keeper});
+}
+
+TEST_F(KeptNodesTest, two_jobs_do_not_wait_for_the_nodes_of_each_other) {
+  w.view.active.erase(busy.v);
+  submit_keeping({.node = 1, .cpus = 4, .cores = {15}});
+  EXPECT_EQ(starts_after(1).at(0), keeper);
 }
 
 }  // namespace

@@ -335,7 +335,7 @@ class Examination {
     if (in_reservation(entry) && reservations_.nodes(entry.reservation).any())
       wanted &= reservations_.nodes(entry.reservation);
     if (access.key != 0) name_reservations(entry, wanted);
-    if (access.key != 0) name_kept_nodes(wanted);
+    if (access.key != 0 && !model::keeps_nodes(job_)) name_kept_nodes(wanted);
     // A large cluster always has nodes out of service: they are named only if the job cannot do without them.
     if (fits_when_empty(shape, wanted & usable_)) wanted &= usable_;
     if (Bitmap away = wanted; away.and_not(usable_).any())
@@ -382,7 +382,7 @@ class Examination {
     const Reservable& all = parts_.capacity.all_reservations();
     for (ReservationIndex i = 0; i < all.size(); ++i) {
       const Bitmap taken = reservations_.nodes(i) & wanted & usable_;
-      if (all[i]->kept_for.v == 0 || all[i]->kept_for == job_.id || taken.none()) continue;
+      if (!all[i]->is_kept || taken.none()) continue;
       Obstacle& kept = add(JobReason::resources,
                            "Suitable nodes are kept for a job that waits for the replacement of a failed node.",
                            fmt::format("It keeps resources on {}.", cluster_.hostlist(taken)), About::nodes);

@@ -43,7 +43,7 @@ struct PassInput {
             .shape = &shape,
             .request = job_of(entry).request.get(),
             .job = &shape == entry.shape && !entry.component ? entry.id : JobId{},
-            .claimant = entry.id};
+            .keeps_nodes = model::keeps_nodes(job_of(entry))};
   }
 };
 

@@ -8,7 +8,7 @@ void reserve_kept_nodes(const View& view, TimeS now, std::vector<std::shared_ptr
     const model::KeptNodes& kept = job->recovery->kept;
     if (kept.until <= now) return true;
     auto reservation = std::make_shared<model::Reservation>();
-    reservation->kept_for = job->id;
+    reservation->is_kept = true;
     reservation->start = now;
     reservation->end = kept.until;
     reservation->whole_nodes = kept.are_whole;

@@ -1,4 +1,4 @@
-// sched/pass/kept_nodes.hpp — what jobs keep after a node failure acts as a reservation against all other jobs.
+// sched/pass/kept_nodes.hpp — what jobs keep after a node failure acts as a reservation against jobs that keep none.
 #pragma once
 #include <memory>
 #include <vector>

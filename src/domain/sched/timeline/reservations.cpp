@@ -49,7 +49,7 @@ ReservationIndex Reservations::find(std::string_view name) const {
 bool Reservations::concerns(const Claim& claim, ReservationIndex index) const {
   const model::Reservation& other = *all_[index].config;
   if (index == claim.own || other.nodes.empty()) return false;
-  if (other.kept_for.v != 0) return other.kept_for != claim.claimant;
+  if (other.is_kept) return !claim.keeps_nodes;
   if (claim.own == kNoReservation) return other.max_start_delay_s == 0 || !other.tolerates(*claim.request);
   const model::Reservation& own = config(claim.own);
   return model::keeps_out(own, other) ||

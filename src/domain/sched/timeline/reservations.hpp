@@ -29,7 +29,7 @@ struct Claim {
   const model::JobRequest* request = nullptr;
   const Bitmap* without = nullptr;  // nodes that are not for it: other components of its heterogeneous job have them
   JobId job{};                      // 0 unless `shape` is the queue's own and nothing else restricts it
-  JobId claimant{};                 // 0: the job has not been submitted
+  bool keeps_nodes = false;         // jobs that keep nodes may take those of each other, or all would wait
 };
 
 /// What is left to it. `key` is equal where all of it is equal, within a pass; 0 where no reservation has a say.

@@ -5,8 +5,8 @@
 #include <csignal>
 
 #include "base/hostlist.hpp"
-#include "recovery/options.hpp"
 #include "recovery/gpus_of_run.hpp"
+#include "recovery/options.hpp"
 #include "recovery/stall.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -105,26 +105,26 @@ void record_attempt(ClusterState& state, JobId id, std::string decision) {
   const Outcome outcome =
       job.outcome == Outcome::none ? outcome_of_end(job, Effect::End::terminate) : recovery::final_outcome(job);
   const bool blames_node = outcome == Outcome::node || outcome == Outcome::launch;
-  state.attempts.add({.job = id,
-                      .array_job = job.array ? job.array->array_job : JobId{0},
-                      .task = job.array ? job.array->task : kNoVal32,
-                      .restart_count = job.restart_count,
-                      .user_id = job.request->user_id,
-                      .account = job.request->account.str(),
-                      .mcs_label = job.request->mcs_label.str(),
-                      .start = job.start_time,
-                      .end = job.end_time,
-                      .nodes = job.allocation->nodes,
-                      .failed_node = blames_node ? recovery::suspect_node(job, outcome) : "",
-                      .outcome = outcome,
-                      .exit_code = job.exit_code,
-                      .evidence = job.recovery ? job.recovery->evidence : "",
-                      .decision = decision.empty() ? why_no_retry(state, job, outcome) : std::move(decision),
-                      .preempted_by = job.recovery ? job.recovery->preempted_by : JobId{0},
-                      .suspended_s = state.follows(Rule::details_attempts) ? suspended_in_run_s(job) : 0,
-                      .gpus = state.follows(Rule::judges_gpus) ? recovery::gpus_of_run(*job.allocation, state.nodes)
-                                                               : ""},
-                     state.follows(Rule::shares_attempts));
+  state.attempts.add(
+      {.job = id,
+       .array_job = job.array ? job.array->array_job : JobId{0},
+       .task = job.array ? job.array->task : kNoVal32,
+       .restart_count = job.restart_count,
+       .user_id = job.request->user_id,
+       .account = job.request->account.str(),
+       .mcs_label = job.request->mcs_label.str(),
+       .start = job.start_time,
+       .end = job.end_time,
+       .nodes = job.allocation->nodes,
+       .failed_node = blames_node ? recovery::suspect_node(job, outcome) : "",
+       .outcome = outcome,
+       .exit_code = job.exit_code,
+       .evidence = job.recovery ? job.recovery->evidence : "",
+       .decision = decision.empty() ? why_no_retry(state, job, outcome) : std::move(decision),
+       .preempted_by = job.recovery ? job.recovery->preempted_by : JobId{0},
+       .suspended_s = state.follows(Rule::details_attempts) ? suspended_in_run_s(job) : 0,
+       .gpus = state.follows(Rule::judges_gpus) ? recovery::gpus_of_run(*job.allocation, state.nodes) : ""},
+      state.follows(Rule::shares_attempts));
   // The work of a run that has written its checkpoint is not lost.
   const bool has_checkpoint = outcome == Outcome::time && recovery::is_checkpointing(job, job.end_time);
   account_run(state, id, has_checkpoint ? Outcome::success : outcome);
