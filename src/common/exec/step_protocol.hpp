@@ -36,12 +36,14 @@ enum class StepFrame : std::uint16_t {  // NOLINT(performance-enum-size): two by
   parcel_sent = 12,
   relayed_answer = 13,
   limit_memory = 14,  ///< a step daemon of release 0.4.0 responds with an error
+  ask_output = 15,    ///< the same
   state = 101,
   reply = 102,
   ended = 103,
   parcel = 104,
   relayed = 105,
-  stays = 106,  ///< before the reply to `release`: a `launch` may follow on this socket. A daemon need not know it.
+  stays = 106,   ///< before the reply to `release`: a `launch` may follow on this socket. A daemon need not know it.
+  output = 107,  ///< a StepOutput, before the reply to `ask_output` and before `ended`. A daemon need not know it.
   // Between the supervisor and its PMIx server (flurmpmix).
   pmix_setup = 201,
   pmix_ready = 202,

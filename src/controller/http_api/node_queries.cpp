@@ -133,8 +133,12 @@ std::string_view tail_text(const wire::JobOutputResponse& output) {
 io::Task<> deliver_wait(ctld::Controller& c, model::Job job, io::OneShot<Result<void>> to) {
   ctld::JobFiles files(c, c.leader.delivery(), job);
   Result<void> runs;
-  if (recovery::should_progress(job))
-    if (const auto sample = co_await files.sample(); !sample) runs = fail(sample.error());
+  if (recovery::should_progress(job)) {
+    const auto sample = co_await files.sample();
+    if (!sample) runs = fail(sample.error());
+    if (sample && sample->counts_steps)
+      if (const auto steps = co_await files.step_output(0, kNodesAtOnce); steps.problem) runs = fail(*steps.problem);
+  }
   if (runs) runs = co_await files.check_waits(kNodesAtOnce);
   to.set(std::move(runs));
 }

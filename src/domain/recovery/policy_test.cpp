@@ -42,6 +42,15 @@ TEST(StallDetector, needs_equal_samples_for_the_whole_timeout) {
   EXPECT_EQ(detector.add({2, 19'000, 19'000}), 10U);
 }
 
+TEST(StallDetector, the_timeout_runs_from_the_latest_output_of_a_step) {
+  StallDetector detector(10);
+  EXPECT_FALSE(detector.add({1, 1000, 1000}));
+  detector.note_output(7000);
+  detector.note_output(0);
+  EXPECT_FALSE(detector.add({1, 16'999, 16'999}));
+  EXPECT_EQ(detector.add({1, 17'000, 17'000}), 10U);
+}
+
 TEST(StallDetector, the_time_of_a_slow_read_does_not_count) {
   StallDetector detector(10);
   EXPECT_FALSE(detector.add({1, 0, 8000}));

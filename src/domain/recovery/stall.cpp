@@ -5,8 +5,7 @@
 
 namespace flurm::recovery {
 
-std::vector<std::string> watched_files(const model::JobRequest& request) {
-  if (!request.stall_file.empty()) return {request.stall_file.str()};
+std::vector<std::string> output_files(const model::JobRequest& request) {
   std::vector<std::string> files{request.std_out.str()};
   if (!request.std_err.empty() && request.std_err.str() != files.front()) files.push_back(request.std_err.str());
   std::erase(files, "/dev/null");
@@ -22,6 +21,10 @@ std::optional<std::uint64_t> StallDetector::add(const Sample& sample) {
   if (!first_ || first_->digest != sample.digest) first_ = sample;
   if (sample.begin_ms < first_->end_ms + timeout_ms_) return std::nullopt;
   return (sample.begin_ms - first_->end_ms) / 1000;
+}
+
+void StallDetector::note_output(std::uint64_t at_ms) {
+  if (first_) first_->end_ms = std::max(first_->end_ms, at_ms);
 }
 
 std::uint64_t StallDetector::next_ms(std::uint64_t now_ms) const {

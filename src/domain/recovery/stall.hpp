@@ -9,8 +9,9 @@
 
 namespace flurm::recovery {
 
-/// The file name patterns whose change is the job's progress.
-std::vector<std::string> watched_files(const model::JobRequest& request);
+/// The patterns of the script's output files. They and the output of the steps show progress, unless the job has a
+/// --stall-file that exists.
+std::vector<std::string> output_files(const model::JobRequest& request);
 
 /// It has a stall timeout, its script runs, and nobody has suspended or stopped it.
 bool should_progress(const model::Job& job);
@@ -27,6 +28,8 @@ class StallDetector {
   /// Returns the seconds without a change, if they are a stall.
   std::optional<std::uint64_t> add(const Sample& sample);
   bool is_unchanged(std::uint64_t digest) const { return first_ && first_->digest == digest; }
+  /// A step wrote output at that time or before it.
+  void note_output(std::uint64_t at_ms);
   /// The files could not be read, or the job was not supposed to run.
   void interrupt() { first_.reset(); }
   /// When the sample after one at `now_ms` is due.

@@ -189,7 +189,8 @@ io::Task<Reply> NodeService::handle(Request request) {
   gpus_.release_held_devices();  // this may be the launch of the next job
   if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput || request.type() == wire::kJobProgress ||
       request.type() == wire::kUserOutput || request.type() == wire::kUserProgress ||
-      request.type() == wire::kGpuIdleTimes || request.type() == wire::kJobSleep) {
+      request.type() == wire::kGpuIdleTimes || request.type() == wire::kJobSleep ||
+      request.type() == wire::kStepOutput) {
     co_return co_await monitor_job(std::move(request));
   }
   if (request.type() == wire::kUnsafeSettings) co_return permissions_.respond(request);
@@ -634,6 +635,10 @@ io::Task<Reply> NodeService::monitor_job(Request request) {
   if (request.type() == wire::kJobProgress || request.type() == wire::kUserProgress) {
     const wire::JobProgressResponse progress = co_await output_.sample(std::move(*asked));
     co_return with_credential(Reply::of(request.type(), progress, version));
+  }
+  if (request.type() == wire::kStepOutput) {
+    const wire::StepOutputResponse steps = co_await output_.sample_steps(std::move(*asked));
+    co_return with_credential(Reply::of(request.type(), steps, version));
   }
   const wire::JobOutputResponse output = co_await output_.read(std::move(*asked));
   co_return with_credential(Reply::of(request.type(), output, version));

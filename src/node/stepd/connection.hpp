@@ -31,8 +31,8 @@ class Connection {
   void send(exec::StepFrame type, const M& message) {
     send_bytes(exec::step_frame(type, codec::pack(message, version_)));
   }
-  /// A frame without a body, for which the peer is not woken by itself.
-  void send_with_next(exec::StepFrame type) { unsent_.add(exec::step_frame(type, {})); }
+  /// A frame for which the peer is not woken by itself.
+  void send_with_next(exec::StepFrame type, std::string_view body = {}) { unsent_.add(exec::step_frame(type, body)); }
   bool is_open() const { return static_cast<bool>(fd_); }
   /// None where something is left to be sent.
   exec::Fd take_socket() { return unsent_.empty() ? std::move(fd_) : exec::Fd(); }

@@ -13,6 +13,7 @@
 #include <cerrno>
 
 #include "fmt/format.h"
+#include "stepd/timer.hpp"
 
 namespace flurm::stepd {
 namespace {
@@ -157,6 +158,7 @@ void StepIo::read_output(Output& output) {
   if (n < 0 && (errno == EINTR || errno == EAGAIN)) return;
   if (n > 0) {
     output.pending.append(buffer, static_cast<std::size_t>(n));
+    last_output_ms_ = monotonic_ms();
   } else {
     output.fd.reset();  // the end; of a terminal that nobody has open any more it is EIO
   }

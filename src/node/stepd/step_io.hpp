@@ -50,6 +50,8 @@ class StepIo {
   bool drained(bool& asks_again) const;
   /// A labelled file has not taken everything yet.
   bool files_behind() const;
+  /// By monotonic_ms(); 0 if no task has written anything.
+  std::uint64_t last_output_ms() const { return last_output_ms_; }
   /// Disconnects the clients whose hosts have stopped responding to TCP. One that merely reads slowly stays.
   void drop_unreachable_clients();
   void close();
@@ -108,6 +110,7 @@ class StepIo {
   std::deque<Chunk> recent_;  ///< for clients that come late
   std::size_t recent_bytes_ = 0;
   std::size_t first_wait_ = 0;
+  std::uint64_t last_output_ms_ = 0;
 };
 
 }  // namespace flurm::stepd

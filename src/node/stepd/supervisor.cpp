@@ -310,6 +310,9 @@ Errc Supervisor::execute(const exec::StepFrameReader::Frame& frame, std::uint16_
         step_.launch.job_memory_mib = m.job_mib;
         return Errc::success;
       });
+    case StepFrame::ask_output:
+      report_output();
+      return Errc::success;
     case StepFrame::told:
       return with_request<exec::StepTold>(frame, version, [&](const auto& m) {
         exec::note_told(step_.state, m);
@@ -321,6 +324,11 @@ Errc Supervisor::execute(const exec::StepFrameReader::Frame& frame, std::uint16_
     default:
       return Errc::einval;
   }
+}
+
+void Supervisor::report_output() {
+  const std::string body = codec::pack(streams_.output(), exec::kStepProtocol);
+  for (Connection& connection : links_.connections()) connection.send_with_next(exec::StepFrame::output, body);
 }
 
 // --- the end ------------------------------------------------------------------------------------------------------
@@ -363,6 +371,7 @@ void Supervisor::finish() {
   step_.state.stage = exec::StepStage::ended;
   const bool has_script = directory_ && step_.is_batch();
   if (has_script) directory_->remove_script();
+  report_output();
   links_.publish(exec::StepFrame::ended);
   // A controller usually has the status sooner, and then releases the step, so short jobs do not wait for the disk.
   constexpr std::uint64_t kSyncAfterMs = 500;

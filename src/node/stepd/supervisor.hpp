@@ -55,6 +55,8 @@ class Supervisor {
   void accept_daemon();
   exec::StepReply reply_to(const exec::StepFrameReader::Frame& frame, std::uint16_t version);
   Errc execute(const exec::StepFrameReader::Frame& frame, std::uint16_t version);
+  /// The report goes out with the next frame.
+  void report_output();
 
   void shut_down();
   bool stop_servers();

@@ -63,4 +63,9 @@ void fields(codec::Archive& ar, JobProgressResponse& m) {
   ar("digest", m.digest);
 }
 
+void fields(codec::Archive& ar, StepOutputResponse& m) {
+  ar("quiet_ms", m.quiet_ms);
+  ar("error", m.error);
+}
+
 }  // namespace flurm::wire

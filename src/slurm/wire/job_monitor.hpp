@@ -17,6 +17,11 @@ inline constexpr MsgType kJobUsage{0xf100}, kJobOutput{0xf101}, kJobProgress{0xf
 inline constexpr MsgType kJobSleep{0xf104};
 /// As kJobOutput and kJobProgress, to a UserFileRequest; since 0.5.0.
 inline constexpr MsgType kUserOutput{0xf105}, kUserProgress{0xf106};
+/// To a UserFileRequest, on any of the job's nodes; since 0.5.0.
+inline constexpr MsgType kStepOutput{0xf107};
+
+/// A variable of a batch launch: the line that flurmnd writes to the job's standard error before its script starts.
+inline constexpr const char* kRestartLine = "FLURM_RESTART_LINE";
 
 /// In the flags of a registration, where slurmctld ignores it: a SPANK plugin of the node has a job epilog.
 inline constexpr std::uint16_t kRegistersSpankEpilog = 0x8000;
@@ -77,6 +82,12 @@ struct JobProgressResponse {
   std::uint64_t digest = 0;  ///< of the file's size and end
 };
 
+/// To a UserFileRequest of the type kStepOutput.
+struct StepOutputResponse {
+  std::uint64_t quiet_ms = 0;  ///< for so long, the node has found no output of the job's steps
+  std::string error;           ///< why they may have had some nevertheless, or could not write it
+};
+
 /// To a JobUsageRequest of the type kGpuIdleTimes.
 struct GpuIdleTimes {
   std::vector<std::uint32_t> idle_s;  ///< by device; 0: busy or not measured. Empty: the node measures none
@@ -91,5 +102,6 @@ void fields(codec::Archive& ar, JobOutputRequest& m);
 void fields(codec::Archive& ar, UserFileRequest& m);
 void fields(codec::Archive& ar, JobOutputResponse& m);
 void fields(codec::Archive& ar, JobProgressResponse& m);
+void fields(codec::Archive& ar, StepOutputResponse& m);
 
 }  // namespace flurm::wire

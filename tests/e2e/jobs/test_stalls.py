@@ -105,6 +105,13 @@ class Stalls(unittest.TestCase):
         self.assertEqual(c.wait_end(job, 60)["JobState"], "COMPLETED")
         self.assertEqual(outcomes(c, job), ["stall", "success"])
 
+    def test_a_running_job_follows_its_new_timeout(self):
+        c = self.c
+        job = c.submit("--mem=10", script="#FLURM --stall-timeout=10:00\nsleep 300")
+        c.wait_end(c.submit("--mem=10", script="sleep 2"))
+        c.run(c.bin + "/flurm", "update", job, "--stall-timeout=0:01")
+        self.assertEqual(c.wait_end(job)["JobState"], "FAILED")
+
     def test_mode_report_ends_nothing(self):
         c = self.c
         job = c.submit("--mem=10", "-preported", script=c.gate("reported"))
@@ -116,6 +123,88 @@ class Stalls(unittest.TestCase):
     def test_output_that_cannot_be_watched_is_rejected(self):
         self.assertIn("needs an output file", self.c.refused("sbatch", "-o/dev/null", "--wrap=true",
                                                              env={"FLURM_STALL_TIMEOUT": "5"}))
+
+
+class StepOutput(unittest.TestCase):
+    """The steps run on n2, and their scripts on n1."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.c = cls.enterClassContext(Configured("KillWait=2", nodes=2, cpus=32))
+
+    def submit(self, script, options=""):
+        return self.c.submit("-N2", "--mem=10", script=f"#FLURM --stall-timeout=0:04 {options}\n" + script.replace(
+            "srun", "srun -N1 -n1 -wn2 --overlap"))
+
+    def printing(self, gate):
+        return f"sh -c 'while :; do echo .; sleep 0.2; done & {self.c.gate(gate)}; kill $!'"
+
+    def assert_stall(self, job):
+        self.assertEqual(self.c.wait_end(job, 60)["JobState"], "FAILED")
+        self.assertEqual(outcomes(self.c, job), ["stall"])
+
+    def outlast_a_stall(self):
+        self.assert_stall(self.c.submit("--mem=10", script="#FLURM --stall-timeout=0:08\nsleep 300"))
+
+    def test_output_is_progress_wherever_it_goes_and_silence_is_not(self):
+        c = self.c
+        printing = self.printing("hang")
+
+        def repeated(command):
+            return f"while [ ! -e hang ]; do {command}; done"
+
+        working = [self.submit(script + "; sleep 300", options) for script, options in (
+            (f"srun -o %J.%t {printing}", ""),
+            (f"srun -l -o %J.%t {printing}", ""),
+            (f"srun -o %J.log {printing}", ""),
+            (f"srun {printing} >/dev/null", ""),
+            (f"srun -o %J.%t {printing}", "--stall-file=never"),
+            (printing, "--stall-file=never"),
+            (repeated("srun -o %J.%t echo .; sleep 1"), ""),
+            (repeated("srun -o %j.log echo .; sleep 1"), ""),
+            (repeated("srun -o %j.%t sh -c 'sleep 1; echo .'"), ""))]
+        stalling = [self.submit(script, options) for script, options in (
+            ("srun sh -c 'while :; do echo .; sleep 0.2; done >/dev/null'", ""),
+            (f"touch beat; srun -o %J.%t {printing}", "--stall-file=beat"),
+            (repeated("srun true; srun -o %J.%t true; sleep 1"), ""))]
+        self.outlast_a_stall()
+        for job in stalling:
+            self.assert_stall(job)
+        self.assertEqual([c.state(job) for job in working], ["RUNNING"] * len(working))
+        c.run("touch", "hang")
+        c.open_gate("hang")
+        for job in working:
+            self.assert_stall(job)
+        self.assertIn(", and no step wrote any output; ", last_text(c, working[0]))
+
+    def test_a_restarted_node_and_a_full_file_system(self):
+        c = self.c
+        c.run("mount", "--mkdir", "-ttmpfs", "-osize=256k,mode=1777", "none", c.work + "/full")
+        c.refused("cp", "/dev/zero", "full/filler")
+        working = self.submit(f"srun -o restarted.%t {self.printing('restarted')}")
+        blocked = self.submit("srun -o full/%t sleep 300")
+        hanging = self.submit("srun -o hanging.%t sh -c 'echo .; sleep 300'")
+        for name in "restarted.0", "hanging.0":
+            c.wait_text(name, ".")
+        c.exchange("n2", "flurmnd")
+        self.outlast_a_stall()
+        self.assert_stall(hanging)
+        self.assertEqual([c.state(working), c.state(blocked)], ["RUNNING"] * 2)
+        self.assertIn("full/0: cannot be written: No space left on device", explained(c, blocked)["progress"])
+        c.run("scancel", working, blocked)
+
+
+class OtherNodeDaemon(unittest.TestCase):
+    def test_steps_that_cannot_be_watched_cause_no_stall(self):
+        with Configured("KillWait=2", nodes=2) as c:
+            c.exchange("n2", "slurmd")
+            with_step, without = (c.submit("-N2", "--mem=10", script=f"#FLURM --stall-timeout={options}")
+                                  for options in ("0:02\nsrun -o %J.%t sleep 300", "0:05\nsleep 300"))
+            self.assertEqual(c.wait_end(without, 60)["JobState"], "FAILED")
+            self.assertEqual(c.state(with_step), "RUNNING")
+            self.assertIn("node n2 does not run flurmnd", explained(c, with_step)["progress"])
+            c.run("scancel", with_step)
+            c.wait_end(with_step)
 
 
 class UninterruptibleSleep(unittest.TestCase):

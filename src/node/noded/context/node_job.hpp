@@ -8,6 +8,7 @@
 
 #include "noded/context/condition.hpp"
 #include "noded/launch_spec/prolog_environment.hpp"
+#include "noded/monitor/step_outputs.hpp"
 #include "noded/monitor/usage_history.hpp"
 #include "noded/supervisors/step_link.hpp"
 #include "wire/sluids.hpp"
@@ -48,6 +49,7 @@ struct NodeJob {
   std::map<StepName, std::set<std::uint32_t>> ended_ranks;   ///< StepReports': nodes whose end is known here
   Condition changed;                   ///< notified whenever anything above changes
   UsageHistory usage;
+  StepOutputs outputs;
   std::uint64_t reduced_memory_mib = 0;  ///< its limit, once the controller has lowered it
   TimeS reduced_at;
 

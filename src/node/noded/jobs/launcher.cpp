@@ -12,6 +12,7 @@
 #include "conf/confinement.hpp"
 #include "exec/cgroup_memory.hpp"
 #include "exec/step_order.hpp"
+#include "io/clock.hpp"
 #include "noded/context/confinement.hpp"
 #include "noded/context/device_plan.hpp"
 #include "noded/context/namespace_plan.hpp"
@@ -453,6 +454,7 @@ void Launcher::step_over(const NodeJobPtr& job, std::uint32_t step_id) {
   const exec::StepState& state = it->second->state();
   if (node_.setup.settings.oci) io::spawn(remove_container(node_, state.key, state.uid, state.gid));
   note_ended_step(*job, state);
+  job->outputs.note_end(it->second->output(), io::monotonic_ms());
   reporter_.step_over(job, it->second);
 }
 

@@ -251,6 +251,9 @@ void OwnStep::handle(const exec::StepFrameReader::Frame& frame) {
       reply.set(codec::unpack<exec::StepReply>(frame.body, state_.protocol));
       break;
     }
+    case StepFrame::output:
+      if (auto output = codec::unpack<exec::StepOutput>(frame.body, state_.protocol)) output_ = std::move(*output);
+      break;
     case StepFrame::stays:
       stays_ = true;
       break;

@@ -11,6 +11,7 @@
 #include "base/result.hpp"
 #include "codec/pack.hpp"
 #include "exec/step_messages.hpp"
+#include "exec/step_output.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
 #include "noded/supervisors/spare_supervisors.hpp"
@@ -49,6 +50,8 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
   virtual ~StepLink() = default;
 
   const exec::StepState& state() const { return state_; }
+  /// As of the last `ask_output`, or of the end. None from a slurmstepd, or a step daemon of release 0.4.0.
+  const std::optional<exec::StepOutput>& output() const { return output_; }
   bool over() const { return over_; }
   /// True for the first who asks after the end: whoever gets it, reports it.
   bool take_end() { return over_ && !std::exchange(end_taken_, true); }
@@ -81,6 +84,7 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
 
   io::Loop& loop_;
   exec::StepState state_;
+  std::optional<exec::StepOutput> output_;
   bool over_ = false, end_taken_ = false;
   OnOver on_over_;
   OnChange on_change_ = [] {};

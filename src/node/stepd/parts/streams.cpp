@@ -11,6 +11,7 @@
 #include <csignal>
 #include <cstring>
 #include <ctime>
+#include <set>
 
 #include "fmt/format.h"
 
@@ -149,6 +150,17 @@ Errc Streams::attach(const exec::StepClient& client) {
   }
   step_.state.clients.emplace_back(client).io_key.clear();
   return Errc::success;
+}
+
+exec::StepOutput Streams::output() const {
+  if (step_.is_batch() || step_.is_extern() || step_.launch.terminal) return {};
+  std::set<std::string_view> seen{"/dev/null"};
+  exec::StepOutput output{.forwarded_at_ms = io_.last_output_ms(), .files = {}};
+  for (const exec::TaskLaunch& task : step_.launch.tasks)
+    for (const exec::TaskStream* stream : {&task.out, &task.err})
+      if (stream->kind == StreamKind::file && seen.insert(stream->path.text()).second)
+        output.files.push_back(stream->path);
+  return output;
 }
 
 void Streams::add_waits(std::vector<pollfd>& waits) {

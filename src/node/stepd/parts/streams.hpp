@@ -1,6 +1,7 @@
 // stepd/parts/streams.hpp — connects the tasks' standard streams to clients, files and terminals, and writes the step
 // daemon's own messages to the user. StepIo moves the bytes.
 #pragma once
+#include "exec/step_output.hpp"
 #include "stepd/parts/containers.hpp"
 #include "stepd/step_io.hpp"
 
@@ -41,6 +42,9 @@ class Streams final : public StepPart {
   /// A socket that has the file of the task's standard error in its queue, or -1.
   int stderr_holder(std::size_t task) const { return stderr_holders_[task].get(); }
   Errc attach(const exec::StepClient& client);
+  /// Empty for a script, whose files the controller knows, and for a terminal, on which somebody may only inspect the
+  /// job.
+  exec::StepOutput output() const;
 
   /// The step is killed at that time, and does not wait long for a client that reads nothing.
   void limit_drain(std::uint64_t killed_at_ms);
