@@ -2,6 +2,7 @@
 #include "ctld/core.hpp"
 
 #include <filesystem>
+#include <functional>
 
 #include "base/debug_flags.hpp"
 #include "conf/lines.hpp"
@@ -13,6 +14,7 @@
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/request_table.hpp"
 #include "handlers/submit/retry.hpp"
+#include "http_api/mail_report.hpp"
 #include "io/await.hpp"
 #include "io/clock.hpp"
 #include "io/file_access.hpp"
@@ -93,6 +95,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
   controller_.check_retry = [this](std::shared_ptr<const model::Job> job) {
     return check_retry(controller_, std::move(job));
   };
+  controller_.mail_report = std::bind_front(api::mail_report, std::cref(controller_));
   controller_.statistics.since = controller_.boot_time;
   const conf::CgroupConf* cgroup_conf = controller_.build_facts.cgroup_conf;
   controller_.build_facts = {.boot_time = controller_.boot_time,

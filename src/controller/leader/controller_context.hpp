@@ -54,6 +54,9 @@ struct ControllerContext {
   std::function<void()> reconfigure_nodes{};
   /// Checks the next request of a job whose run has failed. Errors: eagain.
   std::function<io::Task<Result<state::RetryChecked>>(std::shared_ptr<const model::Job>)> check_retry{};
+  /// Makes the report for a mail about that record of a job, on any thread; see http_api/mail_report.hpp.
+  using MailReport = std::function<std::string()>;
+  std::function<MailReport(std::shared_ptr<const model::Job>, std::uint16_t event)> mail_report{};
 };
 
 }  // namespace flurm::ctld

@@ -66,6 +66,16 @@ TEST(Mail, subjects_read_as_slurms) {
   EXPECT_EQ(mail_subject(w.at(id), 4, w.now), "Slurm Job_id=1 Name=job Failed, Run time 00:00:03, FAILED, ExitCode 2");
 }
 
+TEST(Mail, no_line_of_a_body_is_a_command_or_too_long) {
+  EXPECT_EQ(mail_body(""), "");
+  EXPECT_EQ(mail_body("a\n\n~!id\n.\nb\r~c"), "a\n\n ~!id\n .\nb?~c\n");
+  const std::string line(900, 'x'), shorter(899, 'x');
+  EXPECT_EQ(mail_body(line + "\n"), line + "\n");
+  EXPECT_EQ(mail_body(line + "~!id\n"), line + "\n ~!id\n");
+  EXPECT_EQ(mail_body(shorter + "\xc3\xa4"), shorter + "\n\xc3\xa4\n");
+  EXPECT_LT(mail_body(std::string(1 << 20, 'x')).size(), 260U << 10);
+}
+
 TEST(Mail, goes_to_addresses_and_users_only) {
   for (const char* good : {"me", "_x", "a.b+tag@host.example.org", "me,you@host", "me, you", "o'brien@host",
                            "DOMAIN\\me", "telegram:123,mailto:me@host"})

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "acct/cause_comment.hpp"
 #include "acct/tres.hpp"
 #include "base/bitmap.hpp"
 #include "base/slurm_releases.hpp"
@@ -14,7 +15,9 @@
 #include "model/client_rules.hpp"
 #include "model/job_attributes.hpp"
 #include "model/licenses.hpp"
+#include "recovery/cause.hpp"
 #include "state/jobs/pending_rules.hpp"
+#include "state/jobs/run_attempt.hpp"
 #include "state/jobs/shown_priority.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
@@ -129,6 +132,13 @@ std::uint32_t end_state(const Job& job) {
   if (!job.state.has(model::job_flag::requeue)) return static_cast<std::uint32_t>(job.state.base);
   if (lost_a_node(job)) return static_cast<std::uint32_t>(model::JobBase::node_fail);
   return job.preempt_time ? static_cast<std::uint32_t>(model::JobBase::preempted) : model::job_flag::requeue;
+}
+
+std::string system_comment_at_end(const state::ClusterState& state, const Job& job) {
+  const model::Outcome cause = recovery::named_cause(job);
+  if (cause == model::Outcome::none) return job.request->system_comment;
+  return acct::with_cause(job.request->system_comment.str(), model::outcome_name(cause),
+                          recovery::granted_run(state::attempt_of_run(state, job, job.restart_count)));
 }
 
 /// How its tasks were spread: where srun did not say, block by block.
@@ -291,7 +301,7 @@ wire::DbdJobComplete job_end_record(const Report& report, const RecordContext& c
   m.req_uid = killer(job.cancelled_by);
   m.start_time = began(job);
   m.submit_time = job.recorded_since();
-  m.system_comment = job.request->system_comment;
+  m.system_comment = system_comment_at_end(c.state, job);
   m.tres_alloc_str = job_tres(job, c);
   return m;
 }

@@ -5,6 +5,8 @@
 #include "base/slurm_releases.hpp"
 #include "model/client_rules.hpp"
 #include "model/job_size.hpp"
+#include "recovery/cause.hpp"
+#include "state/jobs/run_attempt.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/gres.hpp"
@@ -13,11 +15,21 @@
 #include "translate/run_qos.hpp"
 #include "translate/sharing.hpp"
 #include "translate/tres.hpp"
+#include "wire/job_monitor.hpp"
 
 namespace flurm::ctld {
 namespace {
 
 using model::Job;
+
+/// A node that does not know the variable leaves it to the script, from which another job can inherit it.
+void add_restart_line(std::vector<std::string>& environment, const state::ClusterState& state, const Job& job) {
+  std::erase_if(environment, [](const std::string& entry) { return entry.starts_with(wire::kRestartLine); });
+  const model::Attempt* previous =
+      job.restart_count == 0 ? nullptr : state::attempt_of_run(state, job, job.restart_count - 1);
+  if (const std::string line = previous ? recovery::restart_line(job, *previous) : ""; !line.empty())
+    set_variable(environment, wire::kRestartLine, line);
+}
 
 /// What the script is told of all components. Source: slurm 22.05 src/slurmctld/job_scheduler.c _set_het_job_env().
 void add_components(std::vector<std::string>& environment, const state::ClusterState& state, const Job& leader) {
@@ -136,6 +148,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   }
   if (model::follows(r, model::ClientRule::omits_working_cluster))
     set_variable(m.environment, wire::kOmitWorkingCluster, "1");
+  add_restart_line(m.environment, state, job);
   add_array_variables(m.environment, job);
   if (job.het) {
     m.het_job_id = job.het->leader();
@@ -226,7 +239,7 @@ wire::KillJob kill_job_message(const state::ClusterState& state, const Job& job)
   wire::KillJob m = kill_step_message(job, whole, state.now);
   if (job.start_time <= state.time_reset) m.start_time = {};  // or the node would take it for an earlier run's
   m.job_gres_prep = gres_for_scripts(job);
-  if (job.outcome == model::Outcome::stall && job.recovery) m.details = "The job has stalled: " + job.recovery->evidence;
+  m.details = recovery::termination_reason(job);
   return m;
 }
 

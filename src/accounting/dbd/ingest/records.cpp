@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "acct/cause_comment.hpp"
 #include "base/sharing_words.hpp"
 #include "base/slurm_releases.hpp"
 #include "dbd/common/closed_hours.hpp"
@@ -234,7 +235,7 @@ void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
   keep_new(job.tres_alloc, m.tres_alloc_str);
   keep_new(job.derived_es, m.comment);
   keep_new(job.admin_comment, m.admin_comment);
-  keep_new(job.system_comment, m.system_comment);
+  job.system_comment = acct::merged_comment(job.system_comment, m.system_comment);
   keep_new(job.extra, m.extra);
   keep_new(job.failed_node, m.failed_node);
   // 1 was set by Slurm itself and is no signal.

@@ -12,6 +12,9 @@ class JobMail final : public EffectTask {
   io::Task<> run() override;
 
  private:
+  /// The run's usage and its attempt are recorded when its nodes have cleaned up.
+  io::Task<> wait_for_cleanup();
+
   io::FairGate& gate_;
 };
 

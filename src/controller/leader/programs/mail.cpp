@@ -8,14 +8,17 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/utf8.hpp"
 #include "base/words.hpp"
+#include "conf/lines.hpp"
 #include "conf/values.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/run_program.hpp"
 #include "exec/spawn.hpp"
 #include "io/reap.hpp"
+#include "recovery/cause.hpp"
 #include "recovery/idle_gpus.hpp"
-#include "recovery/retry.hpp"
-#include "state/jobs/retries.hpp"
+#include "state/jobs/mail.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -68,12 +71,17 @@ std::string ending_of_tasks(const model::Job& job) {
                      WEXITSTATUS(least), WEXITSTATUS(worst), requeued);
 }
 
-/// The causes that Slurm does not have, and that the job's state therefore does not show.
-std::string cause_of_end(const model::Job& job, std::uint16_t event) {
-  if (event == model::mail_bit::requeue && state::is_undecided(job))
-    return fmt::format(": retry {} of {} after {}", job.recovery->retries + 1, job.request->retry_count,
-                       model::outcome_name(recovery::final_outcome(job)));
-  return job.outcome == model::Outcome::stall ? ": stalled" : "";
+/// What Slurm's words in the subject do not show.
+std::string cause_of_end(const model::Job& job, std::uint16_t event, const model::Attempt* attempt) {
+  using model::Outcome;
+  const Outcome cause = attempt ? recovery::named_cause(job, attempt->outcome) : recovery::named_cause(job);
+  const bool is_requeue = event == model::mail_bit::requeue;
+  if (const std::string_view decision = recovery::granted_run(attempt); is_requeue && !decision.empty())
+    return fmt::format(": {} after {}", conf::lower(decision.substr(0, decision.find_first_of(",."))),
+                       model::outcome_name(attempt->outcome));
+  if (job.outcome == Outcome::stall) return ": stalled";
+  const bool is_hidden = is_requeue || cause == Outcome::idle_gpus || cause != job.outcome;
+  return cause != Outcome::none && is_hidden ? fmt::format(": {}", model::outcome_name(cause)) : "";
 }
 
 constexpr std::uint16_t kTellsRunTime =
@@ -94,7 +102,7 @@ void describe_event(const model::Job& job, std::uint16_t event, TimeS now, exec:
     env.set("SLURM_JOB_QUEUED_TIME", duration_text(job.start_time - job.submit_time));
   if (event & kTellsRunTime) env.set("SLURM_JOB_RUN_TIME", duration_text(job.run_time(now)));
   if (event != bit::end && event != bit::fail) return;
-  const bool of_all_tasks = job.array && !(job.request->mail_type & bit::array_tasks);
+  const bool of_all_tasks = state::shares_mails(job);
   const int worst = static_cast<int>(of_all_tasks ? job.array->worst_status : job.exit_code);
   if (of_all_tasks && WIFSIGNALED(worst)) return env.set("SLURM_JOB_TERM_SIGNAL_MAX", std::to_string(WTERMSIG(worst)));
   env.set("SLURM_JOB_EXIT_CODE_MAX", std::to_string(WIFEXITED(worst) ? WEXITSTATUS(worst) : 0));
@@ -117,9 +125,9 @@ bool knows_end_of_options(const std::string& program) {
 
 }  // namespace
 
-std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) {
+std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now, const model::Attempt* attempt) {
   namespace bit = model::mail_bit;
-  if (job.array && !(job.request->mail_type & bit::array_tasks) && event != bit::idle_gpus) {
+  if (state::shares_mails(job) && event != bit::idle_gpus) {
     const bool ended = event == bit::end || event == bit::fail;
     return fmt::format("Slurm Array Summary Job_id={}_* ({}) Name={} {}{}", job.array->array_job.v, job.id.v,
                        job.request->name, verb(event), ended ? ending_of_tasks(job) : "");
@@ -133,9 +141,24 @@ std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) 
   if (event == bit::begin) out += ", Queued time " + duration_text(job.start_time - job.submit_time);
   if (event & kTellsRunTime) out += ", Run time " + duration_text(job.run_time(now));
   if (event == bit::end || event == bit::fail) out += ending(job);
-  if (event & (bit::end | bit::fail | bit::requeue)) out += cause_of_end(job, event);
+  if (event & (bit::end | bit::fail | bit::requeue)) out += cause_of_end(job, event, attempt);
   if (event == bit::idle_gpus && job.recovery) out += ": " + recovery::idle_gpu_warning(job.recovery->idle_gpus, now);
   return out;
+}
+
+std::string mail_body(std::string_view report) {
+  constexpr std::size_t kLineBytesMax = 900, kBytesMax = 256 << 10;
+  std::string body;
+  while (!report.empty() && body.size() < kBytesMax) {
+    std::size_t size = std::min(report.find('\n'), report.size());
+    const bool is_wrapped = size > kLineBytesMax;
+    if (is_wrapped) size = kLineBytesMax;
+    for (int i = 0; is_wrapped && i < 3 && (report[size] & 0xc0) == 0x80; ++i) --size;  // between characters
+    const std::string line = printable(report.substr(0, size));
+    body += (line.starts_with('~') || line.starts_with('.') ? " " : "") + line + "\n";
+    report.remove_prefix(std::min(size + (is_wrapped ? 0 : 1), report.size()));
+  }
+  return report.empty() ? body : body + "...\n";
 }
 
 Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
@@ -145,15 +168,16 @@ Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
 }
 
 Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,
-                       exec::Environment environment) {
+                       const MailText& text, exec::Environment environment) {
   std::string to =
       job.request->mail_user.empty() ? default_recipient(config, job.request->user_name) : job.request->mail_user;
   if (!names_recipients(to))
     return fail(Errc::einval, "invalid mail address: {}", to);  // of a job that an earlier release took
   exec::SpawnSpec spec;
   spec.program = mail_program(config);
-  std::string subject =
-      mail_subject(job, event, now);  // has the job's name, where a line's end would begin another header
+  FLURM_TRY(const exec::Fd body, exec::sealed_file("mail", mail_body(text.body)));
+  spec.stdin_fd = body.get();
+  std::string subject = text.subject;  // has the job's name, where a line's end would begin another header
   std::ranges::replace_if(subject, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
   spec.argv = {spec.program, "-s", std::move(subject)};
   if (knows_end_of_options(spec.program)) spec.argv.push_back("--");

@@ -5,12 +5,13 @@
 #include <utility>
 
 #include "base/sluid.hpp"
+#include "recovery/cause.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/jobs/pending_rules.hpp"
+#include "state/jobs/retries.hpp"
 #include "state/nodes/power.hpp"
 #include "state/reservations/reservation_rules.hpp"
-#include "state/jobs/retries.hpp"
 #include "state/rules.hpp"
 
 namespace flurm::state {
@@ -308,7 +309,10 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
     add_eligible_at_end(state, *before);
     add_eligible_earlier(state, *before);
   }
-  if (over(*now) && (!over(*before) || ends_differ(*before, *now)))
+  // A step that ran out of memory can be reported after the script that it made fail.
+  const bool has_new_cause =
+      state.follows(Rule::names_causes) && recovery::named_cause(*before) != recovery::named_cause(*now);
+  if (over(*now) && (!over(*before) || ends_differ(*before, *now) || has_new_cause))
     add(state, {.kind = Kind::job_end, .time = now->end_time, .job = now});
 }
 

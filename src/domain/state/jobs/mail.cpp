@@ -18,9 +18,6 @@ namespace bit = model::mail_bit;
 constexpr std::pair<std::uint16_t, std::int64_t> kTimeMails[] = {
     {bit::time_50, 50}, {bit::time_80, 20}, {bit::time_90, 10}, {bit::time_100, 0}};
 
-/// Its tasks share their mails.
-bool as_one(const Job& job) { return job.array && !(job.request->mail_type & bit::array_tasks); }
-
 /// The job may have been requeued or purged by the time that its mail is sent.
 std::shared_ptr<const Job> record_for_mail(const ClusterState& state, const Job& job) {
   if (!state.follows(Rule::mails_from_records)) return nullptr;
@@ -32,8 +29,8 @@ std::shared_ptr<const Job> record_for_mail(const ClusterState& state, const Job&
 
 void send(ClusterState& state, const Job& job, std::uint16_t event) {
   if (!(job.request->mail_type & event)) return;
-  const JobId about = as_one(job) && state.job(job.array->array_job) ? job.array->array_job : job.id;
-  auto record = record_for_mail(state, as_one(job) ? *state.job(about) : job);
+  const JobId about = shares_mails(job) && state.job(job.array->array_job) ? job.array->array_job : job.id;
+  auto record = record_for_mail(state, shares_mails(job) ? *state.job(about) : job);
   add_effect(state, {.job = about,
                      .restart_count = job.restart_count,
                      .action = effect::Mail{.event = event, .record = std::move(record)}});
@@ -90,7 +87,7 @@ void end_of_task(ClusterState& state, const Job& job) {
 void mail_begin(ClusterState& state, const Job& job) {
   if (!(job.request->mail_type & bit::begin)) return;
   const auto kept = state.jobs.get(job.id.v);  // edit_job() may replace it
-  if (as_one(job)) {
+  if (shares_mails(job)) {
     const Job* own = state.job(job.array->array_job);
     if (own && own->array->task_begun) return;
     if (own) edit_job(state, own->id, [](Job& changed) { changed.array->task_begun = true; });
@@ -100,7 +97,7 @@ void mail_begin(ClusterState& state, const Job& job) {
 
 void mail_end(ClusterState& state, const Job& job) {
   if (!(job.request->mail_type & (bit::end | bit::fail | bit::requeue))) return;
-  if (as_one(job)) return end_of_task(state, Job(job));
+  if (shares_mails(job)) return end_of_task(state, Job(job));
   const bool good = job.state.base == JobBase::complete || job.state.base == JobBase::cancelled;
   const bool only_end = state.follows(Rule::mails_every_end) && !(job.request->mail_type & bit::fail);
   send(state, job, good || only_end ? bit::end : bit::fail);
@@ -108,7 +105,7 @@ void mail_end(ClusterState& state, const Job& job) {
 
 void mail_requeue(ClusterState& state, const Job& job) {
   if (!(job.request->mail_type & bit::requeue)) return;
-  if (!as_one(job)) return send(state, job, bit::requeue);
+  if (!shares_mails(job)) return send(state, job, bit::requeue);
   if (state.job(job.array->array_job))
     edit_job(state, job.array->array_job, [](Job& own) { own.array->task_requeued = true; });
 }
@@ -119,7 +116,7 @@ void mail_invalid_dependency(ClusterState& state, const Job& job) {
 
 void mail_stage_out(ClusterState& state, const Job& job) {
   if (!(job.request->mail_type & bit::stage_out)) return;
-  const Progress all = as_one(job) ? progress_of_array(state, job.array->array_job) : Progress{};
+  const Progress all = shares_mails(job) ? progress_of_array(state, job.array->array_job) : Progress{};
   if (all.ended && all.staged_out) send(state, job, bit::stage_out);
 }
 

@@ -7,6 +7,11 @@
 
 namespace flurm::state {
 
+/// The job is part of an array whose tasks share their mails.
+inline bool shares_mails(const model::Job& job) {
+  return job.array && !(job.request->mail_type & model::mail_bit::array_tasks);
+}
+
 /// The job has got its nodes.
 void mail_begin(ClusterState& state, const model::Job& job);
 /// The job has ended, in the state that it is in now.

@@ -14,11 +14,12 @@
 #include "fmt/format.h"
 #include "noded/launch_spec/mpi_plan.hpp"
 #include "noded/launch_spec/multi_prog.hpp"
-#include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/profile_plan.hpp"
+#include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/step_description.hpp"
 #include "noded/launch_spec/step_names.hpp"
 #include "noded/launch_spec/step_tree.hpp"
+#include "wire/job_monitor.hpp"
 #include "wire/k12.hpp"
 
 namespace flurm::noded {
@@ -262,6 +263,8 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
   if (job.argv.size() > 1) task.argv.insert(task.argv.end(), job.argv.begin() + 1, job.argv.end());
   plan.work_dir = job.work_dir;
   exec::Environment env = batch_environment(job, plan.user, facts);
+  if (const auto line = env.get(wire::kRestartLine)) add_opening(plan, std::string(*line));
+  env.unset(wire::kRestartLine);
   plan_streams(plan, job, facts, env, config);
   export_oom_kill_step(env, job.oom_kill_step, false, config);
   take_shell_settings(plan, env, settings, config);

@@ -36,7 +36,9 @@ Result<void> Tasks::prepare_task(exec::TaskSpec& spec, std::vector<exec::Fd>&) {
 Result<void> Tasks::fork_all(std::vector<exec::TaskSpec>& specs, Spank& spank) {
   exec::StepLaunch& launch = step_.launch;
   // The tasks wait until the gate is closed: when this function returns, or when their labelled files are open.
-  const bool has_gate = spank.task_hooks() || containers_.has_pid_namespace() || streams_.has_labelled_files();
+  const bool has_opening = step_.is_batch() && !launch.opening.empty();
+  const bool has_gate =
+      spank.task_hooks() || containers_.has_pid_namespace() || streams_.has_labelled_files() || has_opening;
   FLURM_TRY(Pipe gate, has_gate ? make_pipe(0) : Pipe());
   // Only plugins change them, and a process that has had those takes no further step.
   static const exec::Signals signals = exec::caught_or_ignored_signals();
@@ -52,7 +54,10 @@ Result<void> Tasks::fork_all(std::vector<exec::TaskSpec>& specs, Spank& spank) {
     spec.gate_read = gate.read.get();
     spec.gate_write = gate.write.get();
   }
-  if (streams_.has_labelled_files()) gate_ = std::move(gate.write);
+  if (streams_.has_labelled_files())
+    gate_ = std::move(gate.write);
+  else if (has_opening)
+    script_gate_ = std::move(gate.write);
   FLURM_TRY_VOID(confinement_.oom_shield().without([&] { return fork_each(specs, of_all); }));
   return spank.tasks_forked();
 }
@@ -166,6 +171,7 @@ void Tasks::announce_if_running() {
   if (gate_ || !std::ranges::all_of(tasks_, &Task::streams_open)) return;
   step_.state.stage = exec::StepStage::running;
   streams_.write_opening_lines();
+  script_gate_.reset();
   if (!step_.is_batch()) links_.publish();
 }
 

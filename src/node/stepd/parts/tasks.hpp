@@ -66,7 +66,8 @@ class Tasks final : public StepPart {
   Epilogs& epilogs_;
   std::function<void(Errc)> fail_launch_;
   std::vector<Task> tasks_{step_.pids.size()};
-  exec::Fd gate_;  ///< the tasks wait until it is closed
+  exec::Fd gate_;         ///< the tasks wait until it is closed
+  exec::Fd script_gate_;  ///< the same for a script, whose output must follow the opening lines
   std::size_t first_wait_ = 0;
   bool siblings_are_starting_ = false;
   std::uint32_t stream_error_ = 0;  ///< the Errc of a batch step's streams, which replaces its status
