@@ -9,6 +9,7 @@
 #include "http_api/causes.hpp"
 #include "http_api/node_health.hpp"
 #include "http_api/usage_review.hpp"
+#include "recovery/cause.hpp"
 #include "recovery/gpus_of_run.hpp"
 #include "recovery/idle_gpus.hpp"
 #include "recovery/options.hpp"
@@ -28,35 +29,9 @@ std::string attempt_label(const Attempt& attempt) {
 }
 
 std::string how_it_ended(const State& state, const Attempt& attempt, const Viewer& viewer) {
-  const std::uint32_t signal = attempt.exit_code & 0x7f;
-  switch (attempt.outcome) {
-    case Outcome::success:
-      return "Succeeded.";
-    case Outcome::error:
-      if (signal == model::kCannotOpenStreams) return "Could not open its output or input file.";
-      return signal != 0 ? fmt::format("Ended with signal {}.", signal)
-                         : fmt::format("Exited with code {}.", attempt.exit_code >> 8 & 0xff);
-    case Outcome::memory:
-      return "Ran out of memory.";
-    case Outcome::time:
-      return "Ran out of time.";
-    case Outcome::stall:
-      return "Stalled.";
-    case Outcome::preempted:
-      return visible_preemptor(state, viewer, attempt.preempted_by)
-                 ? fmt::format("Was preempted by job {}.", attempt.preempted_by.v)
-                 : "Was preempted.";
-    case Outcome::launch:
-      return fmt::format("Could not be launched on {}.", attempt.failed_node);
-    case Outcome::node:
-      return fmt::format("Node {} failed.", attempt.failed_node);
-    case Outcome::cancelled:
-      return "Was cancelled.";
-    case Outcome::idle_gpus:
-      return "Was ended for its idle GPUs.";
-    default:
-      return "Was requeued.";
-  }
+  if (attempt.outcome == Outcome::preempted && visible_preemptor(state, viewer, attempt.preempted_by))
+    return fmt::format("Was preempted by job {}.", attempt.preempted_by.v);
+  return recovery::ending_sentence(attempt.outcome, attempt.exit_code, attempt.failed_node);
 }
 
 std::string attempt_text(const State& state, const Attempt& attempt, const Viewer& viewer) {

@@ -46,7 +46,7 @@ class Retries(unittest.TestCase):
         self.assertEqual(c.wait_end(job)["JobState"], "COMPLETED")
         c.wait_state(after_success, "COMPLETED")
         c.wait_reason(after_failure, "DependencyNeverSatisfied")
-        _, first, _, second = c.words(job + ".out")
+        _, first, *_, second = c.words(job + ".out")
         self.assertNotEqual(first, second)
         self.assertEqual([(each["nodes"], each["text"]) for each in explained(c, job)["attempts"]],
                          [(first, f"Exited with code 3. Retry 1 of 2, avoiding {first}."), (second, "Succeeded.")])
