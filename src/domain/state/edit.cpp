@@ -137,7 +137,7 @@ void put_job(ClusterState& state, Job job) {
   if (state.follows(Rule::resumes_on_cleaned_nodes) && old && old->completing_nodes.size() != job.completing_nodes.size())
     state.turns_stale = true;
   if (!job.state.suspended()) job.waits_turn = false;
-  if (job.recovery && !job.state.pending()) job.recovery->kept = {};
+  if (job.recovery && job.state.base != JobBase::pending) job.recovery->kept = {};
   if (old && loses_age(state, *old, job)) job.accrue_time = {};
   if (job.state.pending() && job.eligible_time && !job.accrue_time) job.accrue_time = accrues_from(state, job);
   state.tasks_without_record += job.pending_count();

@@ -381,7 +381,26 @@ TEST(State, invariants_hold_under_random_commands) {
     for (int step = 0; step < 400; ++step) {
       const JobId some = jobs.empty() ? JobId{1} : jobs[random() % jobs.size()];
       Command command = Tick{};
-      switch (random() % 36) {
+      switch (random() % 39) {
+        case 36:
+          if (w.state.format < model::kSafeDefaults) break;
+          command = SetRetryOptions{.targets = {{.job = some, .tasks = {}, .whole_array = random() % 2 == 0}},
+                                    .options = {.count = random() % 2, .continuations = random() % 3}};
+          break;
+        case 37:
+          w.state.effects.for_each([&](std::uint64_t id, const EffectPtr& effect) {
+            if (effect->is<effect::CheckRetry>())
+              command = RetryChecked{.effect = id, .continues = random() % 2 == 0, .keep_nodes_s = 20};
+            return true;
+          });
+          break;
+        case 38:
+          if (w.state.format < model::kSafeDefaults) break;
+          if (random() % 2)
+            command = RequestNodeCheck{.node = static_cast<model::NodeId>(random() % 4)};
+          else
+            command = UpdateGpus{.node = static_cast<model::NodeId>(random() % 4), .gpus = {0}, .drains = true};
+          break;
         case 33:
         case 34:
         case 35: {
@@ -670,17 +689,22 @@ TEST(State, invariants_hold_under_random_commands) {
       w.state.jobs.for_each([&](std::uint64_t id, const auto& job) {
         EXPECT_EQ(w.state.pending.find(id) != nullptr, job->state.pending());
         EXPECT_EQ(w.state.active.find(id) != nullptr, !job->state.pending() && !job->state.finished());
-        EXPECT_EQ(job->state.completing(), !job->completing_nodes.empty());
         // Who completes is told to end, and who is over leaves no order behind.
-        bool ending = false, ordered = false;
+        bool ending = false, ordered = false, is_checked = false;
         w.state.job_effects.for_each_from(id << 32, [&](std::uint64_t, const EffectPtr& effect) {
           if (effect->job.v != id) return false;
           ending |= effect->is<effect::EndJob>();
+          is_checked |= effect->is<effect::CheckRetry>();
           ordered |= !effect->is<effect::Mail>() && !effect->is<effect::NotifyClient>();
           return true;
         });
         EXPECT_FALSE(ordered && (job->state.pending() || job->state.finished()));
-        EXPECT_TRUE(lost_effects || ending == job->state.completing());
+        // A job completes until its retry is decided. A run that loses effects may lose that check too.
+        const bool may_have_lost_check = lost_effects && job->recovery && job->state.completing();
+        if (!may_have_lost_check) {
+          EXPECT_EQ(job->state.completing(), !job->completing_nodes.empty() || is_checked);
+        }
+        EXPECT_TRUE(lost_effects || is_checked || ending == job->state.completing());
         return true;
       });
       EXPECT_EQ(w.state.job_effects.size(), w.state.effects.size());

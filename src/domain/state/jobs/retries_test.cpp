@@ -247,6 +247,7 @@ TEST(Continuations, an_error_is_the_failure_of_a_node_that_never_cleans_up) {
   w.end(w.id, 1 << 8);
   w.run(NodeCleaned{.job = w.id, .node = 0});
   w.run(NodesSeen{.down = {1}});
+  EXPECT_EQ(w.state.keeping.size(), 1U) << "no other job gets the node before the decision";
   EXPECT_EQ(w.check({.continues = true, .keep_nodes_s = 100}), Errc::success);
   EXPECT_EQ(w.outcomes(w.id), "node");
   ASSERT_EQ(w.state.keeping.size(), 1U);
