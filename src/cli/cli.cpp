@@ -95,7 +95,7 @@ void update_command(CLI::App& app, int& status) {
   static std::string job, local_dir;
   static Fields options;
   auto* update = app.add_subcommand("update", "change the retries of a pending or running job, as #FLURM lines do");
-  update->add_option("JOB", job, "job ID, such as 12 or 12_3; that of an array means its unfinished tasks")->required();
+  update->add_option("JOB", job, "a job or an array (12), or some tasks (12_3, 12_[1-5])")->required();
   const auto option = [&](const std::string& name, const char* type, const char* description) {
     const auto store = [name](const std::string& value) { options[name] = value; };
     update->add_option_function<std::string>("--" + name, store, description)->type_name(type);
@@ -111,9 +111,8 @@ void update_command(CLI::App& app, int& status) {
   option("stall-file", "PATH", "the file that shows progress");
   update->add_option("--dir", local_dir, "directory of a local cluster")->type_name("DIR");
   update->callback([&] {
-    status = job.empty() || job.find_first_not_of("0123456789_+") != std::string::npos
-                 ? report(fail(Errc::einval, "'{}' is not a valid job ID; use 12, or 12_3 for an array task", job))
-                 : order_and_print(local_dir, "/api/jobs/" + job + "/retry-options", options);
+    status = report(check_job_name(job));
+    if (status == 0) status = order_and_print(local_dir, "/api/jobs/" + job + "/retry-options", options);
   });
 }
 

@@ -7,6 +7,7 @@
 #include "handlers/audit/request_audit.hpp"
 #include "handlers/submit/retry.hpp"
 #include "http_api/arguments.hpp"
+#include "http_api/job_records.hpp"
 
 namespace flurm::api {
 namespace {
@@ -23,6 +24,7 @@ struct RetryUpdate {
   state::SetRetryOptions command;
   std::uint64_t job_count = 0;
   std::string warning;
+  bool is_delayed = false;  ///< a retry has been granted, and waits for its time
 };
 
 /// The ID of an array means all of its tasks that have not ended.
@@ -30,26 +32,21 @@ Result<RetryUpdate> checked_retry_update(const ctld::Controller& controller, con
   const State& state = *asked.state;
   RetryUpdate update;
   FLURM_TRY(update.command.options, retry_options_in(asked.request.body));
-  FLURM_TRY(const JobLabel label, parse_label(asked.subject));
-  std::vector<const model::Job*> jobs = state.with_array({label.id});
-  const bool is_array = !label.task && !jobs.empty() && model::array_id_of(*jobs.front()).v == label.id &&
-                        asked.viewer.sees(*jobs.front());
-  state::Target target{.job = {label.id}, .tasks = {}, .whole_array = is_array};
-  if (!is_array) {
-    FLURM_TRY(const model::Job* job, find_job(state, asked.viewer, asked.subject));
-    jobs = {job};
-    target.job = job->id;
-    if (label.task)
-      target.tasks = model::TaskSet::parse(std::to_string(*label.task), *label.task).value_or(model::TaskSet());
-  }
-  update.command.targets = {std::move(target)};
+  FLURM_TRY(const JobName name, parse_job_name(state, asked.subject));
+  const JobRecords jobs = queued_records(state, asked.viewer, name);
+  if (jobs.empty()) return fail(Errc::invalid_job_id, "job {} not found", name.text);
+  const bool is_whole_array = name.tasks.empty() && model::array_id_of(*jobs.front()) == name.id;
+  update.command.targets = {
+      {.job = is_whole_array ? name.id : jobs.front()->id, .tasks = name.tasks, .whole_array = is_whole_array}};
   std::set<std::tuple<const model::JobRequest*, std::string_view, std::uint32_t>> checked;
-  for (const model::Job* job : jobs) {
+  for (const auto& job : jobs) {
     if (!asked.viewer.may(Action::manage_job, *job))
       return fail(Errc::access_denied,
                   "access denied: only the job's owner, operators and coordinators of its account can do this");
     if (job->state.ended()) continue;
-    update.job_count += is_array ? job->pending_count() : 1;
+    update.job_count += job->pending_count();
+    if (job->state.pending() && job->restart_count != 0 && job->request->begin_time > state.now + 1)
+      update.is_delayed = true;
     if (!checked.emplace(job->request.get(), job->partition, job->qos).second) continue;
     FLURM_TRY(update.warning, ctld::check_retry_options(controller, state, *job, update.command.options));
   }
@@ -71,7 +68,9 @@ io::Task<http::Response> change_retry_options(ctld::Controller& controller, cons
   if (reply->code == Errc::already_done) co_return has_ended;
   if (reply->code != Errc::success) co_return refusal(Error{reply->code, reply->text});
   const std::string tasks = update->job_count == 1 ? "" : fmt::format("{} tasks of ", update->job_count);
-  const std::string warning = update->warning.empty() ? "" : fmt::format(" Warning: {}.", update->warning);
+  std::string warning = update->warning.empty() ? "" : fmt::format(" Warning: {}.", update->warning);
+  if (update->is_delayed)
+    warning += " A retry that is already waiting keeps its start; 'scontrol update' with StartTime=now ends the wait.";
   co_return asked.answer(
       Json::object().set("message", fmt::format("Updated {}job {}.{}", tasks, asked.subject, warning)));
 }

@@ -11,6 +11,7 @@
 #include "state/accounting/usage.hpp"
 #include "state/cluster/triggers.hpp"
 #include "state/jobs/accrual.hpp"
+#include "state/jobs/checkpoints.hpp"
 #include "state/jobs/kept_nodes.hpp"
 #include "state/jobs/mail.hpp"
 #include "state/jobs/pending_rules.hpp"
@@ -40,7 +41,7 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
     if (job->preempt_time) return now < job->end_time;
     if (!state::time_limit_runs(state, *job)) return true;
     const auto& request = *job->request;
-    const bool warn = request.warn_signal && !job->time_limit_signaled && now >= job->end_time - request.warn_time;
+    const bool warn = request.warn_signal && !job->time_limit_signaled && now >= state::warning_time(*job);
     return !warn && now < job->end_time && !state::time_mails_due(state, *job, now);
   });
   if (due) return true;

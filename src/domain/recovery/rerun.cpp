@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "fmt/format.h"
+#include "recovery/job_states.hpp"
 
 namespace flurm::recovery {
 namespace {
@@ -50,24 +51,9 @@ model::Outcome end_cause(const model::Job& job) {
   using model::JobBase;
   using model::Outcome;
   if (job.outcome == Outcome::launch) return Outcome::node;
-  switch (job.state.base) {
-    case JobBase::complete:
-      return Outcome::success;
-    case JobBase::oom:
-      return Outcome::memory;
-    case JobBase::timeout:
-    case JobBase::deadline:
-      return Outcome::time;
-    case JobBase::node_fail:
-    case JobBase::boot_fail:
-      return Outcome::node;
-    case JobBase::preempted:
-      return Outcome::preempted;
-    case JobBase::failed:
-      return cause_of_failed(job);
-    default:
-      return Outcome::cancelled;
-  }
+  if (job.state.base == JobBase::failed) return cause_of_failed(job);
+  const Outcome outcome = outcome_of_state(job.state.base);
+  return outcome == Outcome::none ? Outcome::cancelled : outcome;
 }
 
 std::string_view cause_name(model::Outcome cause) {

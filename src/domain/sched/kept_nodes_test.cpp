@@ -50,6 +50,19 @@ TEST_F(KeptNodesTest, other_jobs_get_only_the_rest_until_the_time_is_over) {
   EXPECT_EQ(starts_after(1), std::vector{earlier});
 }
 
+TEST_F(KeptNodesTest, a_higher_tier_is_not_kept_out) {
+  w.partition("urgent", "n[1-2]").priority_tier = 10;
+  const JobId urgent = w.submit(job().in("urgent").exclusive().minutes(60));
+  EXPECT_EQ(starts_after(1), std::vector{urgent});
+}
+
+TEST_F(KeptNodesTest, a_job_that_waits_for_a_limit_keeps_nothing) {
+  auto changed = std::make_shared<model::Job>(*w.view.pending.find(keeper.v));
+  changed->reason = model::JobReason::part_down;
+  w.view.keeping.set(keeper.v, changed);
+  EXPECT_EQ(starts_after(1), std::vector{earlier});
+}
+
 TEST_F(KeptNodesTest, the_job_gets_the_first_replacement) {
   w.view.active.erase(busy.v);
   EXPECT_EQ(starts_after(1), std::vector{keeper});

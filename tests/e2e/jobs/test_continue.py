@@ -22,7 +22,7 @@ class Site(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.c = cls.enterClassContext(Configured(
-            "PreemptType=preempt/partition_prio", "PreemptMode=CANCEL", "DefMemPerCPU=10",
+            "PreemptType=preempt/partition_prio", "PreemptMode=CANCEL", "DefMemPerCPU=10", "KillWait=2",
             "PartitionName=urgent Nodes=ALL PriorityTier=9", nodes=3,
             flurm_extra='RetryMax="--continue=5 --retry=5"\n'))
 
@@ -52,13 +52,25 @@ class Site(unittest.TestCase):
         record = self.c.wait_end(job, 60)
         self.assertEqual((record["JobState"], record["Restarts"]), ("COMPLETED", "0"))
 
+    def test_the_last_task_cannot_declare_its_array_finished(self):
+        """Its SLURM_JOB_ID is that of the array."""
+        c = self.c
+        for name, states in (("$SLURM_JOB_ID", {"TIMEOUT"}), ("${SLURM_ARRAY_JOB_ID}_2", {"TIMEOUT", "COMPLETED"})):
+            job = c.submit(*SOON, "-a1-2", script=trapping(
+                f"[ $SLURM_ARRAY_TASK_ID = 1 ] || scontrol update job={name} Requeue=0; exit 0", "--continue=1"))
+            c.wait_state(c.submit(f"-dafterany:{job}"), "COMPLETED", seconds=60)
+            self.assertEqual({c.job(f"{job}_{task}")["JobState"] for task in (1, 2)}, states)
+
     def test_a_preempted_job_is_eligible_at_once(self):
         c = self.c
-        job = c.submit("-N3", "--exclusive", script=f"#FLURM --continue=1\n! {IS_FIRST} || sleep 300")
-        c.wait_state(job, "RUNNING")
+        job = c.submit("-N3", "--exclusive", "-t60", "--signal=B:USR1@60", script=(
+            f"#FLURM --continue=1\n{IS_FIRST} || exit 0\ntrap 'echo saved >saved; exit' USR1\n"
+            "trap '' TERM\necho up >up\nsleep 300 & wait"))
+        c.wait_text("up", "up")
         urgent = c.submit("-purgent")
         self.assertEqual(c.wait_end(job)["JobState"], "COMPLETED")
         self.assertEqual(texts(c, job), [f"Was preempted by job {urgent}. Continuation 1 of 1.", "Succeeded."])
+        self.assertEqual(c.words("saved"), ["saved"])
 
     def test_a_wide_job_keeps_its_sound_node(self):
         c = self.c
@@ -105,7 +117,7 @@ class Site(unittest.TestCase):
             self.assertIn(why, self.flurm("update", job, *options, user="nobody").stderr)
         self.assertEqual(self.flurm("update", job, "--retry=1", user="nobody").stdout,
                          f"Updated 3 tasks of job {job}.\n")
-        self.assertEqual(self.flurm("update", job + "_2", "--retry=0", user="nobody").returncode, 0)
+        self.assertEqual(self.flurm("update", job + "_[2]", "--retry=0", user="nobody").returncode, 0)
         c.run("scontrol", "release", job)
         c.wait_state(c.submit(f"-dafterany:{job}"), "COMPLETED")
         self.assertEqual([outcomes(c, f"{job}_{task}") for task in (1, 2, 3)],

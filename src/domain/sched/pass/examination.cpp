@@ -172,6 +172,13 @@ class Examination {
     return is_needed;
   }
 
+  void name_reserved_gpus_out_of_service(const QueueEntry& entry, const Shape& shape) {
+    const Bitmap lacking = nodes_lacking_gpus(cluster_, shape) & reservations_.nodes(entry.reservation);
+    if (lacking.any())
+      add(JobReason::node_not_avail, "GPUs on the nodes of the job's reservation are drained or in quarantine.",
+          gpus_out_of_service_text(cluster_, view_, lacking), About::nodes);
+  }
+
   /// The job has its resources, but may be waiting for a pause to end.
   bool waits_out_pause() {
     const AvoidedUnits avoidance = parts_.shapes.avoidance().of(job_);
@@ -335,7 +342,8 @@ class Examination {
     if (in_reservation(entry) && reservations_.nodes(entry.reservation).any())
       wanted &= reservations_.nodes(entry.reservation);
     if (access.key != 0) name_reservations(entry, wanted);
-    if (access.key != 0 && !model::keeps_nodes(job_)) name_kept_nodes(wanted);
+    if (access.key != 0) name_kept_nodes(entry, wanted);
+    if (in_reservation(entry)) name_reserved_gpus_out_of_service(entry, shape);
     // A large cluster always has nodes out of service: they are named only if the job cannot do without them.
     if (fits_when_empty(shape, wanted & usable_)) wanted &= usable_;
     if (Bitmap away = wanted; away.and_not(usable_).any())
@@ -378,11 +386,11 @@ class Examination {
     for (const std::size_t index : of_others) out_.obstacles[index].is_avoidable = true;
   }
 
-  void name_kept_nodes(const Bitmap& wanted) {
+  void name_kept_nodes(const QueueEntry& entry, const Bitmap& wanted) {
     const Reservable& all = parts_.capacity.all_reservations();
     for (ReservationIndex i = 0; i < all.size(); ++i) {
       const Bitmap taken = reservations_.nodes(i) & wanted & usable_;
-      if (!all[i]->is_kept || taken.none()) continue;
+      if (!all[i]->is_kept || taken.none() || !reservations_.concerns(in_.claim_of(entry, *entry.shape), i)) continue;
       Obstacle& kept = add(JobReason::resources,
                            "Suitable nodes are kept for a job that waits for the replacement of a failed node.",
                            fmt::format("It keeps resources on {}.", cluster_.hostlist(taken)), About::nodes);

@@ -41,14 +41,13 @@ std::uint32_t first_task_of(const model::Job& job) {
   return job.array->pending.empty() ? job.array->task : job.array->pending.first();
 }
 
-/// A job that is expedited, or keeps nodes that stand idle meanwhile, comes before all others.
-bool comes_first(const model::Job& job) { return job.state.has(model::job_flag::expediting) || model::keeps_nodes(job); }
-
+/// A job that is expedited comes before all others, and one that keeps nodes before those of its tier.
 std::uint32_t priority_in(const model::PriorityScale* scale, const model::Job& job, const model::Partition& partition) {
-  return comes_first(job) ? kInfinite32 : model::priority_of(scale, job, partition);
+  const bool is_first = job.state.has(model::job_flag::expediting) || model::keeps_nodes(job);
+  return is_first ? kInfinite32 : model::priority_of(scale, job, partition);
 }
 std::uint16_t tier_in(const model::Job& job, const model::Partition& partition) {
-  return comes_first(job) ? kInfinite16 : partition.priority_tier;
+  return job.state.has(model::job_flag::expediting) ? kInfinite16 : partition.priority_tier;
 }
 
 /// Where the job looks for nodes: in the reservations that it names; or in none, and those that draw jobs. Empty when

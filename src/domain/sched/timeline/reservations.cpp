@@ -49,7 +49,12 @@ ReservationIndex Reservations::find(std::string_view name) const {
 bool Reservations::concerns(const Claim& claim, ReservationIndex index) const {
   const model::Reservation& other = *all_[index].config;
   if (index == claim.own || other.nodes.empty()) return false;
-  if (other.is_kept) return !claim.keeps_nodes;
+  if (other.is_kept) {
+    const std::string& partition = cluster_.partitions()[claim.shape->partition].config->name;
+    return !claim.keeps_nodes && (claim.own == kNoReservation || !config(claim.own).binds()) &&
+           std::ranges::count(other.allowed_partitions, partition) == 0 &&
+           std::ranges::count(other.qos, claim.request->qos.str()) == 0;
+  }
   if (claim.own == kNoReservation) return other.max_start_delay_s == 0 || !other.tolerates(*claim.request);
   const model::Reservation& own = config(claim.own);
   return model::keeps_out(own, other) ||

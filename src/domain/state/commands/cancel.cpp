@@ -8,6 +8,7 @@
 #include "state/jobs/het_components.hpp"
 #include "state/jobs/mail.hpp"
 #include "state/jobs/requeue_ended.hpp"
+#include "state/jobs/checkpoints.hpp"
 #include "state/jobs/retries.hpp"
 #include "state/rules.hpp"
 #include "state/steps/steps.hpp"
@@ -61,6 +62,7 @@ Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
       if (command.signal == kSigStop) changed.state.flags |= job_flag::stopped;
     });
   note_signal(state, id, command.signal, command.uid);
+  note_checkpoint_signal(state, id, command.signal);
   add_effect(state, {.job = id,
                      .restart_count = state.job(id)->restart_count,  // edit_job() may have replaced `job`
                      .action = effect::SignalJob{.signal = command.signal, .flags = command.flags}});

@@ -102,6 +102,8 @@ void end_check(ClusterState& state, NodeId id, const Job& job, Outcome outcome) 
   const model::GpuNumbers gpus = quarantined_gpus_of(*state.node(id), job);
   if (failure && !failure->empty() && !is_quarantined && !gpus.empty())
     return hold_gpus(state, id, gpus, job, *failure);
+  model::GpuNumbers untested = model::gpus_out_of_service(*state.node(id));
+  std::erase_if(untested, [&](std::uint32_t gpu) { return std::ranges::count(gpus, gpu) != 0; });
   edit_health(state, id, [&](NodeHealth& health) {
     health.check_job = {};
     if (!failure) {
@@ -115,7 +117,9 @@ void end_check(ClusterState& state, NodeId id, const Job& job, Outcome outcome) 
     if (failure->empty() && !health.check_failure.empty()) health.is_reported = false;
     health.check_failure = failure->empty() ? "" : fmt::format("check job {} {}", job.id.v, *failure);
     if (failure->empty())
-      return add_event(state, health, Event::Kind::check_passed, fmt::format("Check job {} passed.", job.id.v));
+      return add_event(state, health, Event::Kind::check_passed,
+                       fmt::format("Check job {} passed{}.", job.id.v,
+                                   untested.empty() ? "" : ", without " + model::gpus_text(untested)));
     if (is_quarantined) health.stage = Stage::held;
     add_event(state, health, Event::Kind::check_failed,
               fmt::format("Check job {} {}. Its output is {} on the node.{}", job.id.v, *failure, job.request->std_out,

@@ -73,7 +73,8 @@ void warn(ClusterState& state, JobId id) {
 }
 
 bool wants_warning(const ClusterState& state, const Job& job) {
-  return state.settings.preempt.send_user_signal && job.request->warn_signal && !job.time_limit_signaled;
+  return (state.settings.preempt.send_user_signal || job.request->continue_count != 0) && job.request->warn_signal &&
+         !job.time_limit_signaled;
 }
 
 void tell_to_end(ClusterState& state, JobId id) {

@@ -6,6 +6,7 @@
 
 #include "base/hostlist.hpp"
 #include "recovery/gpus_of_run.hpp"
+#include "recovery/job_states.hpp"
 #include "recovery/options.hpp"
 #include "recovery/stall.hpp"
 #include "state/commands/handlers.hpp"
@@ -27,19 +28,8 @@ using model::Outcome;
 constexpr std::uint32_t kExitedWithOne = 1 << 8;
 
 Outcome outcome_of_end(const Job& job, Effect::End end) {
+  if (const Outcome plain = recovery::outcome_of_state(job.state.base); plain != Outcome::none) return plain;
   switch (job.state.base) {
-    case JobBase::complete:
-      return Outcome::success;
-    case JobBase::oom:
-      return Outcome::memory;
-    case JobBase::timeout:
-    case JobBase::deadline:
-      return Outcome::time;
-    case JobBase::preempted:
-      return Outcome::preempted;
-    case JobBase::node_fail:
-    case JobBase::boot_fail:
-      return Outcome::node;
     case JobBase::failed:
       if (job.reason == model::JobReason::inactive_limit) return Outcome::stall;
       if (end == Effect::End::completed) return Outcome::error;
@@ -186,6 +176,8 @@ Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
       request->begin_time = std::max(request->begin_time, state.now + command.pause_s);
       if (job.priority != 0) job.reason = model::JobReason::begin_time;
     }
+    // A new end time, or --time-min, has changed the limit of the last run only.
+    if (command.continues && request->time_limit != kNoVal32) job.time_limit = request->time_limit;
     job.request = std::move(request);
   });
   finish_run(state, id, Restart::at_once);

@@ -10,6 +10,7 @@
 #include "state/accounting/reports.hpp"
 #include "state/rules.hpp"
 #include "state/steps/step_ports.hpp"
+#include "state/jobs/checkpoints.hpp"
 #include "state/jobs/retries.hpp"
 #include "state/steps/steps.hpp"
 
@@ -210,6 +211,7 @@ Reply apply_to(ClusterState& state, const SignalStep& command) {
       note_signal(state, command.job, signal, command.uid);
     else if (command.uid != 0)
       note_interference(state, command.job);
+    note_checkpoint_signal(state, command.job, signal);
     return {};
   }
   if (const Step* step = state.step(command.job, command.step); step && step->queued()) {
@@ -220,6 +222,8 @@ Reply apply_to(ClusterState& state, const SignalStep& command) {
   }
   const std::vector<std::uint32_t> slots = slots_of(state, command.job, command.step);
   if (slots.empty()) return {.code = Errc::invalid_job_id};
+  note_checkpoint_signal(state, command.job, signal);
+  job = state.job(command.job);
   for (const std::uint32_t slot : slots) {
     edit_step(state, command.job, slot, [&](Step& changed) {
       if (command.flags & kill_flag::oom) changed.exit_code = kSigOom;

@@ -7,6 +7,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/preemption/gang.hpp"
+#include "state/jobs/checkpoints.hpp"
 #include "state/jobs/job_purge.hpp"
 #include "state/jobs/kept_nodes.hpp"
 #include "state/jobs/mail.hpp"
@@ -54,7 +55,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
     if (!may_be_over && state.now >= job->end_time + over_time_s(state, *job)) timed_out.push_back(job->id);
     if (time_mails_due(state, *job, state.now)) to_mail.push_back(job->id);
     const auto& request = *job->request;
-    if (request.warn_signal && !job->time_limit_signaled && state.now >= job->end_time - request.warn_time)
+    if (request.warn_signal && !job->time_limit_signaled && state.now >= warning_time(*job))
       to_warn.push_back(job->id);
     return true;
   });

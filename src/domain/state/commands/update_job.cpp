@@ -20,6 +20,7 @@
 #include "state/jobs/licenses.hpp"
 #include "state/reservations/reservations.hpp"
 #include "state/jobs/resize.hpp"
+#include "state/jobs/checkpoints.hpp"
 #include "state/rules.hpp"
 #include "state/jobs/time_limit.hpp"
 
@@ -296,6 +297,7 @@ struct Shared {
   Circles circles;
   SharedScale scale;
   std::shared_ptr<const acct::Books> books;  // with absolute limits; null until needed
+  bool names_one_job = false;                // and no array, even if that has only one task left
 };
 
 Errc update(ClusterState& state, JobId id, const UpdateJobs& c, Shared& shared);
@@ -369,7 +371,9 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     if (auto settled = model::settle_gres(*request, state.settings); !settled) return settled.error().code;
   if (state.follows(Rule::updates_cpus_of_gres) && changes_tres(c) && !c.min_cpus)
     follow_cpus_of_devices(*job.request, *request, state.settings);
-  if (c.requeue == 0) request->retry_count = request->continue_count = 0;
+  if (c.requeue == 0) request->retry_count = 0;
+  if (c.requeue == 0) end_continuations(job, *request, shared.names_one_job && c.uid == request->user_id);
+  if (job.recovery) job.recovery->kept = {};  // it is ahead of other jobs only for the request that it ran with
   const Job before = job;
   if (const Errc code = change_charged_to(state, job, *request, c); code != Errc::success) return code;
   const std::uint32_t old_nice = job.request->nice;
@@ -460,6 +464,8 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
   for (const Target& target : command.targets) {
     const auto jobs = resolve(state, target);
     if (jobs.empty()) reply.results.push_back({.job = target.job, .code = Errc::invalid_job_id});
+    shared.names_one_job =
+        command.targets.size() == 1 && jobs.size() == 1 && !(target.whole_array && state.job(jobs.front())->array);
     for (JobId id : jobs) {
       const Job& job = *state.job(id);
       TargetResult result{.job = job.array ? job.array->array_job : id};

@@ -242,6 +242,50 @@ TEST(Continuations, a_longer_limit_after_the_signal_does_not_make_the_exit_a_fin
   EXPECT_TRUE(is_undecided(w.at(w.id)));
 }
 
+TEST(Continuations, only_the_owner_can_say_after_the_signal_that_the_job_has_finished) {
+  for (const bool is_owner : {false, true})
+    for (const bool is_after_signal : {false, true}) {
+      LongJob w(5);
+      UpdateJobs update{.targets = {{.job = w.id}}, .uid = is_owner ? w.at(w.id).request->user_id : 0};
+      update.requeue = 0;
+      w.pass(is_after_signal ? 540 : 1);
+      ASSERT_EQ(w.run(update).code, Errc::success);
+      w.pass(is_after_signal ? 1 : 540);
+      w.exit(0);
+      EXPECT_EQ(w.shown(w.id), is_owner && is_after_signal ? "COMPLETED" : "TIMEOUT");
+    }
+}
+
+TEST(Continuations, a_signal_by_hand_counts) {
+  LongJob w(1);
+  w.run(CancelJobs{.targets = {{.job = w.id}}, .signal = 10});
+  w.exit(0);
+  EXPECT_EQ(w.check({.continues = true}), Errc::success);
+}
+
+TEST(Continuations, a_signal_that_is_due_at_the_start_comes_after_half_of_the_run) {
+  LongJob w(1);
+  UpdateJobs shorter{.targets = {{.job = w.id}}, .by_operator = true};
+  shorter.time_limit = 1;
+  ASSERT_EQ(w.run(shorter).code, Errc::success);
+  w.pass(29);
+  EXPECT_TRUE(w.open<effect::SignalJob>().empty());
+  w.pass(1);
+  EXPECT_EQ(w.open<effect::SignalJob>().size(), 1U);
+}
+
+TEST(Continuations, an_update_gives_up_the_kept_nodes) {
+  LongJob w(1);
+  w.run(NodesSeen{.down = {1}});
+  w.run(NodeCleaned{.job = w.id, .node = 0});
+  w.check({.continues = true, .keep_nodes_s = 100});
+  ASSERT_EQ(w.state.keeping.size(), 1U);
+  UpdateJobs later{.targets = {{.job = w.id}}, .by_operator = true};
+  later.begin_time = w.now + 3600;
+  ASSERT_EQ(w.run(later).code, Errc::success);
+  EXPECT_TRUE(w.state.keeping.empty());
+}
+
 TEST(Continuations, an_error_is_the_failure_of_a_node_that_never_cleans_up) {
   LongJob w(1);
   w.end(w.id, 1 << 8);
