@@ -58,8 +58,8 @@ std::string certainty_text(const State& state, const model::Job& job, const sche
                    "this one.";
     case Certainty::never:
       return job.reason == model::JobReason::dependency_never_satisfied
-                 ? "Never, unless the job that it depends on is requeued. Otherwise cancel this one, or remove its "
-                   "dependency: " +
+                 ? "Never, unless the job that it depends on is requeued, as by 'flurm rerun'. Otherwise cancel this "
+                   "one, or remove its dependency: " +
                        update_command(job, "Dependency=")
                  : "Never, unless the request or the cluster's configuration changes.";
     default:

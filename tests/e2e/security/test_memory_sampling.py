@@ -28,6 +28,10 @@ class MemorySampling(unittest.TestCase):
             exceeding = c.submit("--mem=170", script=two_steps.format(60, 60))
             self.assertEqual(c.wait_end(exceeding, 90)["JobState"], "CANCELLED")
             self.assertEqual(c.wait_end(fitting, 90)["JobState"], "COMPLETED")
+            retried = c.submit("--mem=170", script="#FLURM --retry=1 --retry-mem=2x\n"
+                               + f'[ -z "$SLURM_RESTART_COUNT" ] || exit 0\n{two_steps.format(60, 60)}')
+            record = c.wait_end(retried, 90)
+            self.assertEqual((record["JobState"], record["MinMemoryNode"]), ("COMPLETED", "340M"))
 
             step = step.replace("perl -e '", "perl -e 'warn qq(up\\n); sleep 1 until -e q(grow); ") + " 2>>started"
             exceeding = c.submit("--mem=170", script=f"{step} & {step}; wait".format(60, 60))

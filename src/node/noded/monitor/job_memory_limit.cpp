@@ -96,7 +96,7 @@ io::Task<void> JobMemoryLimit::check_job(JobMemoryLimit& self, NodeJobPtr job) {
   if (used_bytes > limit_bytes && !job->terminating) {
     log(Level::warn, "noded.job_over_memory",
         {{"job_id", job->id()}, {"used_bytes", used_bytes}, {"limit_bytes", limit_bytes}});
-    co_await self.reporter_.kill_run(job, "Exceeded job memory limit");
+    co_await self.reporter_.kill_run(job, "Exceeded job memory limit", kill_flag::oom);
   }
   self.checking_.erase(job->id());
 }

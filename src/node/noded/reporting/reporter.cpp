@@ -441,10 +441,10 @@ io::Task<std::optional<JobRun>> Reporter::run_at_controller(std::uint32_t job_id
   }
 }
 
-io::Task<void> Reporter::kill_run(NodeJobPtr job, std::string why) {
+io::Task<void> Reporter::kill_run(NodeJobPtr job, std::string why, std::uint16_t flags) {
   const std::optional<JobRun> run = co_await run_at_controller(job->id());
   if (!run || !run->active || run->restart_count != run_of(*job)) co_return;
-  co_await kill_job(job->id(), std::move(why));
+  co_await kill_job(job->id(), std::move(why), flags);
 }
 
 io::Task<Errc> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, std::string why) {
@@ -460,7 +460,7 @@ io::Task<Errc> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, s
   co_return static_cast<Errc>(code);
 }
 
-io::Task<void> Reporter::kill_job(std::uint32_t job_id, std::string why) {
+io::Task<void> Reporter::kill_job(std::uint32_t job_id, std::string why, std::uint16_t flags) {
   if (!why.empty()) {
     wire::JobNotify note;
     note.step_id.job_id = JobId{job_id};
@@ -471,7 +471,7 @@ io::Task<void> Reporter::kill_job(std::uint32_t job_id, std::string why) {
   order.step_id.job_id = JobId{job_id};
   order.sjob_id = std::to_string(job_id);
   order.signal = SIGKILL;
-  order.flags = kill_flag::array_task;  // the last task of an array has the array's ID
+  order.flags = flags | kill_flag::array_task;  // the last task of an array has the array's ID
   (void)co_await node_.ask_until_answered(Outgoing::of(wire::MsgType::REQUEST_KILL_JOB, std::move(order)));
 }
 

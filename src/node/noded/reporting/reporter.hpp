@@ -55,7 +55,7 @@ class Reporter {
   /// Only drains the node, before the job's resources are given to another. Counts in job->reports meanwhile.
   io::Task<void> step_failed(NodeJobPtr job, std::string fault);
   /// Has the job cancelled with a message for its user, unless the controller has gone on to another run.
-  io::Task<void> kill_run(NodeJobPtr job, std::string why);
+  io::Task<void> kill_run(NodeJobPtr job, std::string why, std::uint16_t flags = 0);
   /// Asks until a controller responds.
   io::Task<std::optional<JobRun>> run_at_controller(std::uint32_t job_id);
   /// A run that an earlier daemon took and nobody began: has it requeued, or killed where it may not be, if it is
@@ -83,7 +83,7 @@ class Reporter {
   /// flags: of JobRequeue.
   /// A job that may not start over is ended; `why` is told to its client before.
   io::Task<Errc> start_over(std::uint32_t job_id, std::uint32_t flags, std::string why = {});
-  io::Task<void> kill_job(std::uint32_t job_id, std::string why = {});
+  io::Task<void> kill_job(std::uint32_t job_id, std::string why = {}, std::uint16_t flags = 0);
   static io::Task<void> kill_step(Reporter& self, exec::StepState state);
   static io::Task<void> wait_for_clients(NodeJobPtr job, io::Event told);
   static io::Task<void> tell_clients(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
