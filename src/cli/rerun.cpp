@@ -57,12 +57,26 @@ Result<void> enter_submit_directory(const std::vector<std::string>& environment,
   return fail(Errc::io, "cannot enter the job's working directory {}", printable(work_dir));
 }
 
+/// With --export=NONE or a list, the variables that sbatch has read its options from are not stored.
+bool is_whole_environment(const std::vector<std::string>& environment) {
+  const auto has = [&](std::string_view start) {
+    return std::ranges::any_of(environment, [&](const std::string& each) { return each.starts_with(start); });
+  };
+  return has("SLURM_EXPORT_ENV=") ? has("SLURM_EXPORT_ENV=ALL") : has("PATH=");
+}
+
 /// Later options override earlier ones, and those of the script.
-std::vector<std::string> sbatch_arguments(const SubmitLine& line, Fields& job) {
+std::vector<std::string> sbatch_arguments(const SubmitLine& line, Fields& job,
+                                          const std::vector<std::string>& environment) {
   std::vector<std::string_view> dropped{"-W", "--wait", "-Q", "--quiet", "--export-file"};
   if (job["options"].contains("--mem")) dropped.insert(dropped.end(), {"--mem", "--mem-per-cpu"});
   std::vector<std::string> words;
   if (!job["account"].empty()) words.push_back("--account=" + job["account"]);
+  if (!is_whole_environment(environment))
+    for (const std::string_view each : split_names(job["recorded_options"], '\n')) words.emplace_back(each);
+  // As for a job in the queue: the output may say why the last run failed.
+  if (!job["script"].contains("--open-mode") && !job["environment"].contains("SBATCH_OPEN_MODE="))
+    words.emplace_back("--open-mode=append");
   for (const SubmitLine::Option& each : line.options)
     if (std::ranges::count(dropped, each.name) == 0) words.insert(words.end(), each.words.begin(), each.words.end());
   words.insert(words.end(), {"--hold", "--begin=now", "--job-name=" + job["name"], "--chdir=" + job["work_dir"]});
@@ -88,7 +102,8 @@ Result<void> confirm_words(const std::string& submit_line, const SubmitLine& lin
 /// Returns the ID of the new job, which is held.
 Result<std::string> submit_again(const RerunCommand& command, const std::string& submission) {
   FLURM_TRY(Fields job, read_fields(submission));
-  for (const char* name : {"script", "environment", "submit_line", "work_dir", "name", "account", "stdout", "stderr"}) {
+  for (const char* name : {"script", "environment", "submit_line", "work_dir", "name", "account", "stdout", "stderr",
+                           "recorded_options"}) {
     FLURM_TRY(job[name], wire::from_base64(job[name]));
   }
   const LocalSbatch sbatch(command.local_dir);
@@ -100,7 +115,7 @@ Result<std::string> submit_again(const RerunCommand& command, const std::string&
                                                       is_script_file,
                                                       {job["stdout"], job["stderr"], job["work_dir"]}}));
   if (!line.is_certain && !command.yes) FLURM_TRY_VOID(confirm_words(job["submit_line"], line));
-  return sbatch.submit(sbatch_arguments(line, job), job["script"], environment);
+  return sbatch.submit(sbatch_arguments(line, job, environment), job["script"], environment);
 }
 
 }  // namespace

@@ -21,6 +21,14 @@ bool takes_no_next_word(std::string_view name) {
   return std::ranges::any_of(split_names(kNames), [&](std::string_view each) { return each.starts_with(name); });
 }
 
+/// Whether a word that looks like an option can be a part of its value, and the record cannot tell.
+bool has_free_text(const SubmitLine::Option& option) {
+  const auto is = [&](std::string_view name) { return option.name.starts_with("--") && name.starts_with(option.name); };
+  const std::string& last = option.words.back();
+  const bool sets_variable = std::ranges::count(last, '=') > (option.words.size() == 1 ? 1 : 0);
+  return is("--comment") || is("--extra") || (is("--export") && sets_variable);
+}
+
 std::string_view base_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
 /// None unless the script is that of --wrap.
@@ -49,14 +57,16 @@ class SubmitLineReader {
   std::optional<SubmitLine> read(Script script) && {
     for (; at_ < words_.size(); ++at_) {
       const std::string& word = words_[at_];
-      if (word.size() > 1 && word.starts_with('-')) {
-        word.starts_with("--") ? read_long_option(word) : read_letters(word);
-      } else if (continues_known_value(word)) {
+      if (continues_known_value(word)) {
         line_.options.back().words.back() += " " + word;
+      } else if (word.size() > 1 && word.starts_with('-')) {
+        // A rerun's own options begin with --hold.
+        has_option_after_text_ |= word != "--hold" && !line_.options.empty() && has_free_text(line_.options.back());
+        word.starts_with("--") ? read_long_option(word) : read_letters(word);
       } else if (script == Script::first || (script == Script::verified && names_script(word))) {
         line_.arguments.assign(words_.begin() + static_cast<std::ptrdiff_t>(at_) + 1, words_.end());
         line_.is_certain = line_.is_certain && script == Script::verified && line_.arguments.size() < 2;
-        return std::move(line_);
+        return finished();
       } else if (has_value_) {
         line_.options.back().words.back() += " " + word;
         line_.is_certain = line_.is_certain && script == Script::none;
@@ -64,10 +74,15 @@ class SubmitLineReader {
         return std::nullopt;
       }
     }
-    return line_.is_certain ? std::optional(std::move(line_)) : std::nullopt;
+    return line_.is_certain ? std::optional(finished()) : std::nullopt;
   }
 
  private:
+  SubmitLine finished() {
+    line_.is_certain = line_.is_certain && !has_option_after_text_;
+    return std::move(line_);
+  }
+
   void add(std::string name, const std::string& word, bool takes_next) {
     has_value_ = takes_next || word != name;
     SubmitLine::Option option{std::move(name), {word}};
@@ -107,6 +122,7 @@ class SubmitLineReader {
   const std::vector<std::string>& words_;
   std::size_t at_ = 1;
   bool has_value_ = false;  ///< of the last option
+  bool has_option_after_text_ = false;
   SubmitLine line_;
 };
 

@@ -31,15 +31,19 @@ TEST(SubmitLine, options_end_at_the_script) {
 TEST(SubmitLine, the_record_settles_spaces_in_a_name_a_path_and_wrap) {
   EXPECT_EQ(words_of("sbatch -ob c.out"), "-ob c.out|");
   EXPECT_EQ(words_of("sbatch -J my job run.sh", "my job"), "-J|my job|");
+  EXPECT_EQ(words_of("sbatch -J x -c3 run.sh", "x -c3"), "-J|x -c3|");
   EXPECT_EQ(words_of("sbatch --job-name=my job", "my job"), "--job-name=my job|");
   const std::string script = "#!/bin/sh\n# This script was created by sbatch --wrap.\n\necho -n a; $(b)\n";
-  EXPECT_EQ(words_of("sbatch --wrap=echo -n a; $(b) --comment=x y -n2", "wrap", script), "--comment=x y|-n2|");
+  EXPECT_EQ(words_of("sbatch --wrap=echo -n a; $(b) -n2 --comment=x y", "wrap", script), "-n2|--comment=x y|");
   EXPECT_EQ(words_of("sbatch -n 2 --wrap echo -n a; $(b)", "wrap", script), "-n|2|");
 }
 
 TEST(SubmitLine, other_spaces_are_a_guess) {
   EXPECT_EQ(words_of("sbatch run.sh a b"), "|a|b?");
   EXPECT_EQ(words_of("sbatch --comment=a b run.sh"), "--comment=a b|?");
+  EXPECT_EQ(words_of("sbatch --comment=x -c3 run.sh"), "--comment=x|-c3|?");
+  EXPECT_EQ(words_of("sbatch --export=A=x -c3"), "--export=A=x|-c3|?");
+  EXPECT_EQ(words_of("sbatch --export=NONE -c3"), "--export=NONE|-c3|");
   EXPECT_EQ(words_of("sbatch -p a deleted.sh data"), "-p|a||data?");
 }
 

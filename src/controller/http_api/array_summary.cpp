@@ -44,6 +44,7 @@ void ArraySummary::add(const model::Job& task) {
 }
 
 std::string ArraySummary::rerun() const {
+  if (replacement_.v != 0) return "";
   return rerun_command(state_, viewer_, *first_failed_, std::to_string(array_.v), groups_.causes());
 }
 
@@ -73,6 +74,7 @@ Json ArraySummary::json() const {
   groups_.add_to(out);
   if (!first_failed_) return out;
   out.set("first_failure", Json::object().set("job", job_json(state_, *first_failed_)).set("text", first_failure()));
+  if (replacement_.v != 0) out.set("replaced_by", replacement_.v);
   if (const std::string command = rerun(); !command.empty()) out.set("rerun", command);
   return out;
 }
@@ -88,6 +90,7 @@ std::string ArraySummary::text() const {
   const std::string output = output_path(*first_failed_, first_failed_->request->std_out);
   if (!output.empty()) text += printable("  Output: " + output) + "\n";
   text += groups_.text();
+  if (replacement_.v != 0) return text + "\nRerun\n  " + replacement_sentence(replacement_) + "\n";
   const std::string command = rerun();
   return command.empty() ? text : text + "\nTo run the failed tasks again\n  " + command + "\n";
 }

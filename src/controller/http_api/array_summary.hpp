@@ -14,6 +14,8 @@ class ArraySummary {
   bool is_complete() const { return submitted_ != 0 && counted_ >= submitted_; }
   /// A record of accounting; one that has been counted is left out.
   void add_past(const model::Job& task);
+  /// Of a purged array that was submitted again: no rerun is advised then.
+  void set_replacement(JobId id) { replacement_ = id; }
   bool empty() const { return counted_ == 0; }
   /// Unless it is empty().
   const model::Job& any_task() const { return any_task_; }
@@ -31,7 +33,7 @@ class ArraySummary {
 
   const State& state_;
   const Viewer& viewer_;
-  JobId array_;
+  JobId array_, replacement_;
   model::Job any_task_;
   std::uint64_t submitted_ = 0, counted_ = 0;
   std::map<std::string_view, std::uint64_t> states_;

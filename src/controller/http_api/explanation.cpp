@@ -107,7 +107,10 @@ class Explainer {
       out_.text += "\nCause\n";
       say("  " + failure->text);
     }
-    if (!array_ && has_failed(job_)) add_rerun();
+    if (details.replacement.v != 0)
+      add_replacement(details.replacement);
+    else if (!array_ && has_failed(job_))
+      add_rerun();
     if (const std::string text = step_failure_of(job_); !text.empty()) {
       out_.json.set("step_failure", text);
       out_.text += "\nSteps\n";
@@ -143,6 +146,12 @@ class Explainer {
   std::optional<Failure> shown_failure(const RunDetails& details) const {
     if (array_ && array_->first_failed()) return cause_of_end(state_, viewer_, *array_->first_failed());
     return cause_of_end(state_, viewer_, job_, details.canceller);
+  }
+
+  void add_replacement(JobId id) {
+    out_.json.set("replaced_by", id.v);
+    out_.text += "\nRerun\n";
+    say("  " + replacement_sentence(id));
   }
 
   void add_rerun() {

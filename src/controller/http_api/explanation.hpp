@@ -17,6 +17,7 @@ struct RunDetails {
   std::string canceller = {};        ///< the user's name, if is_cancelled_by_other()
   /// If the question is about the job's whole array: the text, summary and failure are then those of the array.
   const ArraySummary* array = nullptr;
+  JobId replacement = {};  ///< that `flurm rerun` has submitted for a purged job; 0: none
 };
 /// Of a job that has started or ended.
 Report run_explanation(const State& state, const Viewer& viewer, const model::Job& job, const RunDetails& details,

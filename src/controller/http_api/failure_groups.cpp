@@ -10,6 +10,7 @@
 #include "http_api/resubmission.hpp"
 #include "recovery/rerun.hpp"
 #include "state/jobs/purged_tasks.hpp"
+#include "state/jobs/run_attempt.hpp"
 
 namespace flurm::api {
 namespace {
@@ -33,6 +34,29 @@ std::string group_line(const std::string& name, const std::vector<std::uint32_t>
   std::string list = state::task_list_text(tasks);
   if (list.size() > kListBytesMax) list = list.substr(0, list.rfind(',', kListBytesMax)) + ",...";
   return fmt::format("  {:>6}  {:<22} {}\n", tasks.size(), printable(name), list);
+}
+
+/// Not if its continuations are used up, which a rerun gives back, or if it ended long before its limit, as with its
+/// reservation.
+bool needs_more_time(const State& state, const model::Job& job) {
+  constexpr std::int64_t kMinuteS = 60;
+  if (recovery::continues_on(*job.request, model::Outcome::time)) return false;
+  if (recovery::end_cause(job) != model::Outcome::time) return true;  // another task of its array ran out of time
+  // The request of a purged job does not have --continue.
+  const model::Attempt* last = state::attempt_of_run(state, job, job.restart_count);
+  if (last && last->decision.starts_with("Not continued")) return false;
+  return job.run_time(job.end_time) + job.request->warn_time + kMinuteS > job.time_limit * kMinuteS;
+}
+
+/// Empty, or " --time=" with a value that MaxTime allows.
+std::string advised_time(const State& state, const model::Job& job, bool has_timed_out) {
+  constexpr std::uint16_t kTwice = 200;
+  const std::uint32_t longest = longest_max_time(state, job);
+  const std::string at_most = fmt::format(" --time={}", longest);
+  if (exceeds_max_time(state, job)) return at_most;
+  const auto doubled = recovery::more_time(job, kTwice);
+  if (!has_timed_out || !doubled || !needs_more_time(state, job)) return "";
+  return doubled->time_limit <= longest ? " --time=2x" : job.time_limit < longest ? at_most : "";
 }
 
 }  // namespace
@@ -92,6 +116,10 @@ std::set<model::Outcome> FailureGroups::causes() const {
   return all;
 }
 
+std::string replacement_sentence(JobId replacement) {
+  return fmt::format("It was submitted again as job {0}; see 'flurm explain {0}'.", replacement.v);
+}
+
 std::string rerun_command(const State& state, const Viewer& viewer, const model::Job& job, const std::string& name,
                           const std::set<model::Outcome>& causes) {
   constexpr std::uint16_t kTwice = 200;
@@ -100,9 +128,8 @@ std::string rerun_command(const State& state, const Viewer& viewer, const model:
                                     : viewer.uid == job.request->user_id && !job.het && why_not_stored(state).empty();
   if (!is_allowed || job.request->deadline || !why_not_rerunnable(state, job).empty()) return "";
   const bool adds_memory = causes.contains(model::Outcome::memory) && recovery::more_memory(*job.request, kTwice);
-  const bool adds_time = causes.contains(model::Outcome::time) && recovery::more_time(job, kTwice);
   return fmt::format("flurm rerun {}{}{}", name, adds_memory && !job.het ? " --mem=2x" : "",
-                     adds_time && !job.het ? " --time=2x" : "");
+                     job.het ? "" : advised_time(state, job, causes.contains(model::Outcome::time)));
 }
 
 }  // namespace flurm::api

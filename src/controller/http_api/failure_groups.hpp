@@ -31,6 +31,9 @@ class FailureGroups {
   std::map<std::string, Tasks> by_node_;
 };
 
+/// In place of rerun_command(), for a purged job that has been rerun.
+std::string replacement_sentence(JobId replacement);
+
 /// For `name`, of which `job` has failed. Empty if the viewer cannot rerun it.
 std::string rerun_command(const State& state, const Viewer& viewer, const model::Job& job, const std::string& name,
                           const std::set<model::Outcome>& causes);

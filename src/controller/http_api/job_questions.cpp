@@ -4,6 +4,7 @@
 #include "http_api/availability.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/explanation.hpp"
+#include "http_api/job_records.hpp"
 #include "http_api/node_health.hpp"
 #include "http_api/own_jobs.hpp"
 #include "io/clock.hpp"
@@ -47,9 +48,10 @@ io::Task<std::optional<ArraySummary>> JobQuestions::summarize_array(const Asked&
     AccountingReader reader(accounting_, asked);
     UserNames names(controller_.users);
     // Without accounting, the summary says how many tasks it lacks.
-    for (const wire::JobRec& record :
-         reader.jobs(records_of(id.v, wire::JobCond::no_steps)).value_or(std::vector<wire::JobRec>()))
-      if (reader.shows(record)) summary->add_past(job_of_record(state, names, record));
+    const JobRecords records = accounted_records(reader, names, state, {.id = id}).value_or(JobRecords());
+    for (const auto& each : records) summary->add_past(*each);
+    if (summary->first_failed() && !records.empty() && !state.first_of_array(id))
+      summary->set_replacement(newest_replacement(reader, state, asked.viewer, *records.front()).value_or(JobId{0}));
   });
   co_await completing;
   co_return summary->empty() ? std::nullopt : std::move(summary);
@@ -89,6 +91,13 @@ io::Task<Result<Report>> JobQuestions::explain_one(const Asked& asked, const Arr
   if (queued && has_live_usage(job) && asked.viewer.may(Action::inspect_job, job)) {
     usage = co_await live_usage(controller_, state, job);
     details.usage = &usage;
+  }
+  if (!array && has_failed(job) && past && !state.first_of_array(whole_id(job))) {
+    auto searching = past_jobs_.run(asked.viewer.name, [&] {
+      AccountingReader reader(accounting_, asked);
+      details.replacement = newest_replacement(reader, state, asked.viewer, job).value_or(JobId{0});
+    });
+    co_await searching;
   }
   if (is_cancelled_by_other(job)) {
     // The name service may hang, and the workers for explanations serve all users.

@@ -8,9 +8,11 @@
 #include <utility>
 
 #include "http_api/past_job.hpp"
+#include "io/clock.hpp"
 #include "recovery/rerun.hpp"
 #include "state/edit.hpp"
 #include "state/jobs/purged_tasks.hpp"
+#include "state/jobs/replacement.hpp"
 
 namespace flurm::api {
 namespace {
@@ -24,6 +26,47 @@ std::shared_ptr<const model::Job> named_part(const std::shared_ptr<const model::
   auto part = std::make_shared<model::Job>(*job);
   part->array->pending = job->array->pending.common(name.tasks);
   return part->array->pending.empty() ? nullptr : part;
+}
+
+/// The newest first.
+Result<std::vector<wire::JobRec>> runs_of_job(AccountingReader& reader, JobId id) {
+  FLURM_TRY(std::vector<wire::JobRec> found, reader.jobs(records_of(id.v, wire::JobCond::no_steps)));
+  std::ranges::stable_sort(found, std::greater(), &wire::JobRec::submit);
+  // Job IDs wrap around, so older records may be those of another user's job.
+  const std::uint32_t uid = found.empty() ? 0 : found.front().uid;
+  std::erase_if(found, [&](const wire::JobRec& each) { return each.uid != uid || !reader.shows(each); });
+  return found;
+}
+
+JobId replaced_by_runs(const std::vector<wire::JobRec>& runs) {
+  for (const wire::JobRec& each : runs)
+    if (const JobId old = state::replaced_job(each.system_comment.value_or("")); old.v != 0) return old;
+  return JobId{0};
+}
+
+/// Appends the runs of each array that `array` has replaced, directly or not, as if they were its own.
+Result<void> add_replaced_arrays(AccountingReader& reader, JobId array, std::vector<wire::JobRec>& runs) {
+  constexpr std::size_t kReplacedMax = 100;
+  if (runs.empty() || runs.front().array_job_id != array.v) return {};
+  JobId old = replaced_by_runs(runs);
+  for (std::size_t count = 0; old.v != 0; ++count) {
+    if (count == kReplacedMax)
+      return fail(Errc::disabled, "job {} follows more than {} reruns of purged arrays", array.v, kReplacedMax);
+    FLURM_TRY(std::vector<wire::JobRec> earlier, runs_of_job(reader, old));
+    std::erase_if(earlier, [&](const wire::JobRec& each) {
+      return each.array_job_id != old.v || each.uid != runs.front().uid || each.submit > runs.front().submit;
+    });
+    if (earlier.empty())
+      return fail(Errc::disabled, "accounting no longer has job {}, of which job {} ran only some tasks again", old.v,
+                  array.v);
+    old = replaced_by_runs(earlier);
+    for (wire::JobRec& each : earlier) {
+      each.jobid = 0;
+      each.array_job_id = array.v;
+      runs.push_back(std::move(each));
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -80,13 +123,11 @@ JobRecords records_with_purged(const State& state, const Viewer& viewer, const J
 
 Result<JobRecords> accounted_records(AccountingReader& reader, UserNames& names, const State& state,
                                      const JobName& name) {
-  FLURM_TRY(std::vector<wire::JobRec> found, reader.jobs(records_of(name.id.v, wire::JobCond::no_steps)));
-  std::ranges::stable_sort(found, std::greater(), &wire::JobRec::submit);
+  FLURM_TRY(std::vector<wire::JobRec> found, runs_of_job(reader, name.id));
+  FLURM_TRY_VOID(add_replaced_arrays(reader, name.id, found));
   JobRecords records;
   std::set<std::pair<std::uint32_t, std::uint32_t>> seen;  // by array and task, or by job
   for (const wire::JobRec& each : found) {
-    // Job IDs wrap around, so older records may be those of another user's job.
-    if (each.uid != found.front().uid || !reader.shows(each)) continue;
     model::Job job = job_of_record(state, names, each);
     if (job.array) {
       std::vector<std::uint32_t> tasks = state::task_numbers(job);
@@ -100,6 +141,32 @@ Result<JobRecords> accounted_records(AccountingReader& reader, UserNames& names,
     records.push_back(std::make_shared<const model::Job>(std::move(job)));
   }
   return named_records(records, name);
+}
+
+Result<JobId> newest_replacement(AccountingReader& reader, const State& state, const Viewer& viewer,
+                                 const model::Job& job) {
+  const std::uint32_t uid = job.request->user_id;
+  wire::JobCond condition{.flags = wire::JobCond::no_steps};
+  condition.userid_list = {std::to_string(uid)};
+  condition.jobname_list = {std::string(job.request->name)};
+  condition.usage_start = job.end_time;
+  condition.usage_end = io::now() + 3600;
+  FLURM_TRY(const std::vector<wire::JobRec> later, reader.jobs(std::move(condition)));
+  std::map<JobId, JobId> successors;
+  for (const wire::JobRec& each : later)
+    if (each.uid == uid && reader.shows(each))
+      successors[state::replaced_job(each.system_comment.value_or(""))] =
+          JobId{each.array_job_id ? each.array_job_id : each.jobid};
+  JobId newest = whole_id(job);
+  while (const auto link = successors.extract(newest)) newest = link.mapped();
+  if (const model::Job* queued = state::queued_replacement(state, newest, uid); queued && viewer.sees(*queued))
+    newest = whole_id(*queued);
+  return newest == whole_id(job) ? JobId{0} : newest;
+}
+
+std::string replacement_text(const JobName& name, JobId replacement, std::string_view command) {
+  return fmt::format("job {0} was submitted again as job {1}; use 'flurm {2} {1}{3}'", name.id.v, replacement.v,
+                     command, name.tasks.empty() ? "" : name.text.substr(name.text.find('_')));
 }
 
 JobRecords named_records(const JobRecords& records, const JobName& name) {

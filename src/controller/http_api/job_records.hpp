@@ -33,9 +33,18 @@ using JobRecords = std::vector<std::shared_ptr<const model::Job>>;
 JobRecords queued_records(const State& state, const Viewer& viewer, const JobName& name);
 /// The same with the array's purged tasks, unless PrivateData hides past jobs. Any thread.
 JobRecords records_with_purged(const State& state, const Viewer& viewer, const JobName& name);
-/// The last run of each, as far as the viewer may see it. Blocks. Errors: the reader's.
+/// The last run of each, as far as the viewer may see it. An array that `flurm rerun` has submitted also has the other
+/// tasks of the arrays that it replaces; they come last, and have the ID 0. Blocks. Errors: the reader's; disabled, if
+/// accounting lacks such an array.
 Result<JobRecords> accounted_records(AccountingReader& reader, UserNames& names, const State& state,
                                      const JobName& name);
+
+/// The newest job that `flurm rerun` has submitted in place of the purged `job` or its array; 0: none. Blocks, and
+/// takes one look at each job in the queue. Errors: the reader's.
+Result<JobId> newest_replacement(AccountingReader& reader, const State& state, const Viewer& viewer,
+                                 const model::Job& job);
+/// "job 12 was submitted again as job 20; use 'flurm wait 20_3'", for the name 12_3 and the command "wait".
+std::string replacement_text(const JobName& name, JobId replacement, std::string_view command);
 
 JobRecords named_records(const JobRecords& records, const JobName& name);
 

@@ -30,6 +30,21 @@ bool is_shared_record(const model::Job& job) {
   return job.array && job.array->task == kNoVal32 && job.id == job.array->array_job;
 }
 
+/// A time limit above MaxTime was granted for one run. Only then does --time lower a limit.
+Result<void> limit_to_max_time(const State& state, const recovery::Raise& time, RerunGroup& group) {
+  const model::Job& job = *group.records.front();
+  if (group.growth.time_limit || !exceeds_max_time(state, job)) return {};
+  const std::uint32_t longest = longest_max_time(state, job);
+  if (time.at_least == 0 || time.at_least > longest)
+    return fail(Errc::disabled,
+                "job {} cannot run again with its time limit, because MaxTime of its partition is {}; {}",
+                job_label(job), count_text(longest, "minute"),
+                job.het ? "submit it again" : fmt::format("use --time={} or less", longest));
+  group.growth.time_limit = static_cast<std::uint32_t>(time.at_least);
+  group.growth.options += fmt::format("{}--time={}", group.growth.options.empty() ? "" : " ", time.at_least);
+  return {};
+}
+
 Result<RerunPlan> plan_rerun(const State& state, const Viewer& viewer, const JobName& name,
                              const recovery::RerunOptions& options) {
   const JobRecords records = records_with_purged(state, viewer, name);
@@ -49,6 +64,7 @@ Result<RerunPlan> plan_rerun(const State& state, const Viewer& viewer, const Job
     return fail(Errc::disabled, "{} tasks are selected, and the limit is {}; name fewer, as in {}_[1-{}]", plan.records,
                 kRerunRecordsMax, name.id.v, kRerunRecordsMax);
   FLURM_TRY(plan.groups, rerun_groups(plan.selection.chosen, options));
+  for (RerunGroup& each : plan.groups) FLURM_TRY_VOID(limit_to_max_time(state, options.time, each));
   FLURM_TRY(plan.dependents, cancelled_dependents(state, viewer, plan.selection.chosen));
   return plan;
 }

@@ -7,6 +7,9 @@
 #include <span>
 #include <utility>
 
+#include "acct/claim.hpp"
+#include "acct/policy.hpp"
+#include "base/words.hpp"
 #include "fmt/ranges.h"
 #include "handlers/submit/retry.hpp"
 #include "state/jobs/partition_list.hpp"
@@ -91,6 +94,21 @@ std::string why_not_rerunnable(const State& state, const model::Job& job) {
   if (job.fed || state.federation.self != 0) return "the cluster is in a federation; use 'scontrol requeue'";
   if (state::checked_node(state, job)) return "it is the check of a node";
   return job.staged_out() ? "" : "its burst buffer is still being staged out";
+}
+
+std::uint32_t longest_max_time(const State& state, const model::Job& job) {
+  if (acct::qos_flags(*state.books, job.qos) & acct::qos_flag::part_time_limit) return kInfinite32;
+  const std::string names = state::listed_partitions(job);
+  std::uint32_t longest = 0;
+  for (const std::string_view name : split_names(names))
+    if (const model::Partition* partition = state.partition(name)) longest = std::max(longest, partition->max_time);
+  return longest == 0 ? kInfinite32 : longest;
+}
+
+bool exceeds_max_time(const State& state, const model::Job& job) {
+  if (job.time_limit == kNoVal32 || job.time_limit_implied) return false;
+  const bool can_shrink = job.request->time_min != 0 && !(job.limits_overridden & model::limit_override::time);
+  return (can_shrink ? job.request->time_min : job.time_limit) > longest_max_time(state, job);
 }
 
 Result<RerunSelection> select_for_rerun(const State& state, const Viewer& viewer, const JobName& name,

@@ -1,6 +1,7 @@
 // http_api/rerun_plan.hpp — which jobs a rerun selects, and which cancelled jobs wait for them again. Any thread.
 #pragma once
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,11 @@ inline constexpr std::size_t kRerunRecordsMax = 10'000;
 
 /// Empty if jobs of its kind can be rerun.
 std::string why_not_rerunnable(const State& state, const model::Job& job);
+
+/// The highest MaxTime of the job's partitions, in minutes; kInfinite32 if there is none, or if its QOS overrides it.
+std::uint32_t longest_max_time(const State& state, const model::Job& job);
+/// Whether a new job could not start with its time limit, which an operator may have raised.
+bool exceeds_max_time(const State& state, const model::Job& job);
 
 struct RerunSelection {
   JobRecords chosen;

@@ -31,6 +31,19 @@ state::FailedTask inherited_failure(model::Job task, const model::Job& array) {
   return state::as_failed_task(std::move(task));
 }
 
+/// A line for each option that a variable of sbatch may have set.
+std::string recorded_options(const State& state, const model::Job& job, const std::string& script) {
+  std::string lines;
+  // Accounting has only the partition that a job ran in, which must not replace a list.
+  const std::string partition(job.partition), qos(job.request->qos);
+  if (!partition.empty() && !script.contains(partition + ",") && !script.contains("," + partition))
+    lines += fmt::format("--partition={}\n", partition);
+  if (!qos.empty()) lines += fmt::format("--qos={}\n", qos);
+  if (job.time_limit != 0 && job.time_limit < kNoVal32 && job.time_limit <= longest_max_time(state, job))
+    lines += fmt::format("--time={}\n", job.time_limit);
+  return lines;
+}
+
 }  // namespace
 
 std::string why_not_stored(const State& state) {
@@ -54,6 +67,8 @@ Result<RerunSelection> Resubmission::select(const recovery::RerunOptions& option
     return fail(Errc::disabled, "job {} is a purged task of an array; use {}", name_.text, job_label(first));
   if (first.het)
     return fail(Errc::disabled, "job {} is heterogeneous, and has been purged; submit it again", name_.text);
+  FLURM_TRY(const JobId replacement, newest_replacement(reader_, state, asked_.viewer, *all_.front()));
+  if (replacement.v != 0) return fail(Errc::disabled, "{}", replacement_text(name_, replacement, "rerun"));
   if (!std::ranges::all_of(all_, [](const auto& each) { return each->state.ended(); }))
     return fail(Errc::disabled, "job {} is not in the queue, and accounting has no record of its end yet", name_.text);
   return select_for_rerun(state, asked_.viewer, name_, named, options);
@@ -86,7 +101,8 @@ Result<recovery::Growth> Resubmission::growth_of(const RerunSelection& selection
 
 Result<Json> Resubmission::submission(const RerunSelection& selection, const recovery::RerunOptions& options) {
   // The response would repeat the script for all tasks if the query named a record that stands for several.
-  const auto single = std::ranges::find_if(all_, [](const auto& each) { return each->pending_count() == 1; });
+  const auto single =
+      std::ranges::find_if(all_, [](const auto& each) { return each->id.v != 0 && each->pending_count() == 1; });
   const model::Job& job = single == all_.end() ? *all_.front() : **single;
   FLURM_TRY(const wire::JobRec record, stored(job, wire::JobCond::scripts_only));
   FLURM_TRY(const wire::JobRec other, stored(job, wire::JobCond::environments_only));
@@ -118,7 +134,10 @@ Result<Json> Resubmission::submission(const RerunSelection& selection, const rec
                                    {"name", &record.jobname},
                                    {"account", &record.account}})
     out.set(name, wire::base64url(*text));
-  return out.set("array", array).set("options", growth.options).set("keeps_dependency", !has_run);
+  return out.set("recorded_options", wire::base64url(recorded_options(*asked_.state, job, record.script)))
+      .set("array", array)
+      .set("options", growth.options)
+      .set("keeps_dependency", !has_run);
 }
 
 Result<state::RerunJobs::Replaced> Resubmission::replaced_by(JobId id, const RerunSelection& selection) const {

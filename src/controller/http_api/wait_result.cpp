@@ -11,6 +11,7 @@
 #include "http_api/causes.hpp"
 #include "recovery/rerun.hpp"
 #include "state/jobs/array_progress.hpp"
+#include "state/jobs/last_attempt.hpp"
 
 namespace flurm::api {
 namespace {
@@ -78,7 +79,7 @@ std::shared_ptr<const model::Job> job_of_attempt(const model::Attempt& attempt) 
       {Outcome::stall, JobBase::failed},        {Outcome::preempted, JobBase::preempted},
       {Outcome::launch, JobBase::failed},       {Outcome::node, JobBase::node_fail},
       {Outcome::cancelled, JobBase::cancelled}, {Outcome::idle_gpus, JobBase::cancelled}};
-  if (!kStates.contains(attempt.outcome)) return nullptr;
+  if (!kStates.contains(attempt.outcome) || state::is_superseded(attempt)) return nullptr;
   auto job = std::make_shared<model::Job>();
   job->id = attempt.job;
   job->state.base = kStates.at(attempt.outcome);
@@ -148,6 +149,12 @@ WaitResult result_of_records(const JobName& name, const JobRecords& records) {
                                                                     : "";
   result.text = fmt::format("{}: {}{}", name.text, result.state, detail.empty() ? "" : " (" + detail + ")");
   return result;
+}
+
+bool is_final_record(const State& state, const model::Job& job) {
+  if (job.state.base != model::JobBase::complete) return job.state.ended();
+  const std::vector<const model::Attempt*> attempts = state.attempts.of_job(job.id);
+  return attempts.empty() || !state::is_superseded(*attempts.back());
 }
 
 std::optional<WaitResult> result_of_attempts(const State& state, const Viewer& viewer, const JobName& name) {

@@ -20,6 +20,8 @@ bool is_in_queue(const State& state, const Viewer& viewer, const JobName& name);
 std::optional<WaitResult> result_in_queue(const State& state, const Viewer& viewer, const JobName& name);
 /// Of records that have ended.
 WaitResult result_of_records(const JobName& name, const JobRecords& records);
+/// Whether a record of accounting has the end of its job. After an outage, accounting may not know of a requeue yet.
+bool is_final_record(const State& state, const model::Job& job);
 /// For a purged job. None if the record of attempts does not prove a result. Reads the whole record.
 std::optional<WaitResult> result_of_attempts(const State& state, const Viewer& viewer, const JobName& name);
 

@@ -123,6 +123,14 @@ class Waits::Stream {
   std::optional<io::Event> woken;
 
  private:
+  /// A failure is out of date if the job was submitted again.
+  WaitResult accounted_result(AccountingReader& reader, const JobName& name, const JobRecords& records) const {
+    WaitResult result = result_of_records(name, records);
+    if (result.exit_code == 0) return result;
+    const JobId newest = newest_replacement(reader, *asked.state, asked.viewer, *records.front()).value_or(JobId{0});
+    return newest.v == 0 ? result : WaitResult{.text = replacement_text(name, newest, "wait")};
+  }
+
   /// None: accounting may have it soon.
   std::optional<WaitResult> past_result(AccountingReader& reader, const JobName& name) {
     constexpr std::uint64_t kAccountingTimeoutMs = 60'000;
@@ -131,8 +139,8 @@ class Waits::Stream {
     const Result<JobRecords> records =
         state.settings.accounting ? accounted_records(reader, names, state, name) : JobRecords();
     const bool is_settled =
-        records && std::ranges::all_of(*records, [](const auto& each) { return each->state.ended(); });
-    if (is_settled && !records->empty()) return result_of_records(name, *records);
+        records && std::ranges::all_of(*records, [&](const auto& each) { return is_final_record(state, *each); });
+    if (is_settled && !records->empty()) return accounted_result(reader, name, *records);
     if (auto result = result_of_attempts(state, asked.viewer, name)) return result;
     const std::uint64_t now_ms = io::monotonic_ms();
     if (!is_settled && give_up_at_ms_ == 0) give_up_at_ms_ = now_ms + kAccountingTimeoutMs;

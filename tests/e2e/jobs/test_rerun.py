@@ -155,6 +155,39 @@ class InTheQueue(unittest.TestCase):
         self.assertEqual(waited(c, job)[0], 0)
         self.assertIn("this job is frozen", refusal(c, "rerun", self.failed("-Jfrozen")))
 
+    def test_a_limit_above_max_time_is_granted_for_one_run(self):
+        c = self.c
+        job = c.submit("-H", "-pother", "-t2", script=FAILS_ONCE, user=USER)
+        c.run("scontrol", "update", f"job={job}", "TimeLimit=600")
+        c.run("scontrol", "release", job)
+        waited(c, job)
+        self.assertIn("is 10 minutes; use --time=10 or less", refusal(c, "rerun", job, user=USER))
+        self.assertEqual(explained(c, job, user=USER)["rerun"], f"flurm rerun {job} --time=10")
+        self.assertIn("with --time=8.", flurm(c, "rerun", job, "--time=8", user=USER))
+        self.assertEqual((waited(c, job)[0], c.job(job)["TimeLimit"]), (0, "00:08:00"))
+
+    def test_more_time_is_advised_only_where_it_helps(self):
+        c = self.c
+        continued = c.submit("-t1", "--mem=50", "--signal=B:USR1@58",
+                             script="#FLURM --continue=1\ntrap 'exit 1' USR1\nsleep 300 & wait")
+        c.run("scontrol", "create", "partition=brief", "nodes=ALL", "maxtime=1")
+        at_max, below_max = (c.submit("-t1", "--mem=50", "-p" + each, script="sleep 300")
+                             for each in ("brief", "other"))
+        for job in at_max, below_max:
+            c.wait_state(job, "RUNNING")
+            c.run("scontrol", "update", f"job={job}", "EndTime=now+2")
+        for job, options in (continued, ""), (at_max, ""), (below_max, " --time=2x"):
+            self.assertIn("TIMEOUT", waited(c, job, "--timeout=0:30")[1])
+            self.assertEqual(explained(c, job)["rerun"], f"flurm rerun {job}{options}")
+
+    def test_no_more_time_is_advised_after_the_end_of_its_reservation(self):
+        c = self.c
+        c.run("scontrol", "create", "reservation=brief", "start=now", "end=now+5", "users=root", "nodes=n1",
+              "flags=ignore_jobs")
+        job = c.submit("--reservation=brief", "-t10", "--mem=50", script="sleep 300")
+        self.assertIn("TIMEOUT", waited(c, job)[1])
+        self.assertEqual(explained(c, job)["rerun"], f"flurm rerun {job}")
+
     def test_mistakes(self):
         c = self.c
         held = c.submit("-H")
@@ -208,7 +241,8 @@ class PurgedJobs(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.c = cls.enterClassContext(WithAccounting(
-            "MinJobAge=2", "AccountingStoreFlags=job_script,job_env", "AccountingStorageEnforce=limits"))
+            "MinJobAge=2", "AccountingStoreFlags=job_script,job_env", "AccountingStorageEnforce=limits",
+            "PartitionName=other Nodes=ALL"))
         cls.c.run("sacctmgr", "-i", "add", "account", "lab")
         cls.c.run("sacctmgr", "-i", "add", "user", USER, "account=lab")
         wait_for(lambda: can_submit(cls.c), 30, "the user")
@@ -236,10 +270,43 @@ class PurgedJobs(unittest.TestCase):
         self.assertIn("only its owner", refusal(c, "rerun", job))
         self.assertRegex(refusal(c, "rerun", job, user=USER), r"(?s)Arguments: '\$\(touch.*' '-x'.*add --yes")
         new = self.submit_again(job, "--mem=2x", "--yes")
-        self.assertEqual(waited(c, new, dependent, job)[0], 1)
+        self.assertEqual(waited(c, job), (125, f"flurm: job {job} was submitted again as job {new}; "
+                                               f"use 'flurm wait {new}'"))
+        self.assertEqual(explained(c, job, user=USER)["replaced_by"], int(new))
         self.assertEqual(waited(c, new, dependent)[0], 0)
         self.assertEqual(c.read("seen"), "a\n b|my job|100|$(touch${IFS}pwned);|-x|")
         self.assertFalse(pathlib.Path(c.work, "pwned").exists())
+
+    def test_a_chain_of_reruns_keeps_all_results_and_has_one_end(self):
+        c = self.c
+        first = c.submit("-a1-3", user=USER, script="echo $SLURM_ARRAY_TASK_ID/$SLURM_ARRAY_TASK_COUNT >>chain\n"
+                         "[ $SLURM_ARRAY_TASK_ID = 1 -o -e mended ] || exit $SLURM_ARRAY_TASK_ID")
+        dependent = c.submit(f"-dafterok:{first}", user=USER)
+        waited(c, first)
+        pathlib.Path(c.work, "mended").touch()
+        second = self.submit_again(first, "--exit-code=2")
+        self.assertIn(f"use 'flurm rerun {second}_3'", refusal(c, "rerun", first + "_3", user=USER))
+        wait_purged(c, second)
+        self.assertEqual(waited(c, second), (3, f"{second}: FAILED (2 completed, 1 error)"))
+        self.assertEqual(waited(c, dependent)[0], 1)
+        self.assertEqual(groups(c, second), [("error", 3, "3")])
+        third = self.submit_again(second)
+        self.assertEqual(waited(c, third, dependent)[0], 0)
+        self.assertEqual(sorted(c.words("chain")), ["1/3", "2/3", "2/3", "3/3", "3/3"])
+        self.assertIn(f"submitted again as job {third};", refusal(c, "rerun", first, user=USER))
+        report = explained(c, first, user=USER)["array"]
+        self.assertEqual((report["replaced_by"], "rerun" in report), (int(third), False))
+
+    def test_the_new_job_is_like_the_old_one(self):
+        c = self.c
+        job = c.submit("--export=NONE", "-ofixed.log", user=USER,
+                       script="echo $SLURM_JOB_PARTITION; exit 1", env={"SBATCH_PARTITION": "other"})
+        unclear = c.submit("--comment=x -c3", script="exit 1", user=USER)
+        waited(c, job, unclear)
+        waited(c, self.submit_again(job))
+        self.assertEqual(c.words("fixed.log"), ["other", "other"])
+        wait_purged(c, unclear)
+        self.assertIn("add --yes", refusal(c, "rerun", unclear, user=USER))
 
     def test_an_array_keeps_its_size_and_its_other_failures(self):
         c = self.c

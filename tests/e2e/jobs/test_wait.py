@@ -55,6 +55,15 @@ class Results(unittest.TestCase):
                          (f"{behind}: PENDING (the dependency of 3 tasks can never be satisfied)\n", 1))
         self.assertEqual(waited(c, blocked), (1, f"{blocked}: PENDING (its dependency can never be satisfied)"))
 
+    def test_a_success_does_not_count_after_a_requeue(self):
+        c = self.c
+        job = c.submit()
+        waited(c, job)
+        c.run("scontrol", "requeuehold", job)
+        c.run("scancel", job)
+        wait_purged(c, job)
+        self.assertEqual(waited(c, job)[0], 125)
+
     def test_private_data(self):
         c = self.c
         job = c.submit(user=USER, script=c.gate("private") + "; exit 3")

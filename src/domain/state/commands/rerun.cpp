@@ -15,6 +15,7 @@
 #include "state/jobs/partition_list.hpp"
 #include "state/jobs/pending_rules.hpp"
 #include "state/jobs/purged_tasks.hpp"
+#include "state/jobs/replacement.hpp"
 #include "state/jobs/requeue_ended.hpp"
 #include "state/reservations/reservations.hpp"
 
@@ -191,8 +192,14 @@ class Rerun {
   Result<void> replace(const RerunJobs::Replaced& old) {
     const model::Job* job = state_.job(command_.job);
     if (!job || !job->state.pending() || job->priority != 0 || state_.first_of_array(old.job)) return changed();
+    if (queued_replacement(state_, old.job, job->request->user_id)) return changed();
     const UpdateJobs release{.targets = {{.job = command_.job}}, .uid = job->request->user_id, .priority = kInfinite32};
     if (job->array) inherit_tasks(old);
+    edit_job(state_, command_.job, [&](model::Job& added) {
+      auto request = std::make_shared<model::JobRequest>(*added.request);
+      request->system_comment = with_replaced_job(request->system_comment.str(), old.job);
+      added.request = std::move(request);
+    });
     PersistentMap(state_.dependent).for_each([&](std::uint64_t, const auto& before) {
       if (std::ranges::count(before->dependencies, old.job, &model::Dependency::job) == 0) return true;
       edit_job(state_, before->id, [&](model::Job& waiter) {

@@ -7,6 +7,7 @@
 #include "model/job_size.hpp"
 #include "state/edit.hpp"
 #include "state/cluster/federation.hpp"
+#include "state/jobs/last_attempt.hpp"
 #include "state/jobs/mail.hpp"
 #include "state/rules.hpp"
 
@@ -57,7 +58,8 @@ Progress progress_of_purged(const ClusterState& state, const Dependency& depende
   if (!state.follows(Rule::knows_purged_results) || dependency.task != kNoVal32) return {};
   const std::vector<const model::Attempt*> attempts = state.attempts.of_job(dependency.job);
   if (attempts.empty() || attempts.back()->array_job == dependency.job) return {};
-  return {.known = true, .ended = true, .finished = true, .good = attempts.back()->outcome == model::Outcome::success};
+  const bool is_good = attempts.back()->outcome == model::Outcome::success && !is_superseded(*attempts.back());
+  return {.known = true, .ended = true, .finished = true, .good = is_good};
 }
 
 Progress progress_of_target(const ClusterState& state, const Dependency& dependency) {

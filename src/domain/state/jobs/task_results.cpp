@@ -9,6 +9,7 @@
 #include "codec/archive.hpp"
 #include "model/format.hpp"
 #include "state/cluster_state.hpp"
+#include "state/jobs/last_attempt.hpp"
 #include "state/rules.hpp"
 
 namespace flurm::state {
@@ -70,6 +71,7 @@ FailedTask as_failed_task(model::Job job) {
 }
 
 void note_purged(ClusterState& state, const model::Job& job) {
+  if (state.follows(Rule::knows_purged_results) && !progress_of(job).good) supersede_success(state, job);
   if (!job.array || !state.follows(Rule::keeps_task_results)) return;
   const JobId array = job.array->array_job;
   if (!state.first_of_array(array)) return erase_results(state, array);
