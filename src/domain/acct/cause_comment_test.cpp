@@ -1,3 +1,4 @@
+// acct/cause_comment_test.cpp — the cause of an end in the SystemComment of a job.
 #include "acct/cause_comment.hpp"
 
 #include <gtest/gtest.h>

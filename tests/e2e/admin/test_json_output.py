@@ -36,6 +36,9 @@ COMMANDS = {
     "migrate status": [""],
     "migrate sync": [""],
     "simulate": ["--queue", "--accounting --since=2020-01-01 --set BackfillOrder=shortest"],
+    "gpu list": ["", "n1"],
+    "wait": ["{failed}", "{array}_1"],
+    "rerun": ["{array}_1"],
 }
 
 

@@ -1,3 +1,4 @@
+// noded/monitor/step_outputs_test.cpp — what a node remembers of the output of a job's steps.
 #include "noded/monitor/step_outputs.hpp"
 
 #include <gtest/gtest.h>
