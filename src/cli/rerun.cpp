@@ -27,8 +27,8 @@ namespace {
 std::vector<std::string> stored_variables(std::string_view text) {
   const auto begins_variable = [](std::string_view line) {
     const std::string_view name = line.substr(0, line.find('='));
-    const auto is_of_name = [](unsigned char each) {
-      return std::isalnum(each) != 0 || std::string_view("_%.-").contains(each);
+    const auto is_of_name = [](char each) {
+      return std::isalnum(static_cast<unsigned char>(each)) != 0 || std::string_view("_%.-").contains(each);
     };
     return !name.empty() && name != line && std::ranges::all_of(name, is_of_name);
   };

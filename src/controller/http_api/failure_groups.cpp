@@ -21,6 +21,7 @@ constexpr std::size_t kFailureGroupsMax = 10;
 template <class Map>
 std::vector<const typename Map::value_type*> largest_groups(const Map& groups) {
   std::vector<const typename Map::value_type*> sorted;
+  sorted.reserve(groups.size());
   for (const auto& each : groups) sorted.push_back(&each);
   std::ranges::stable_sort(sorted, std::greater(), [](const auto* each) { return each->second.size(); });
   sorted.resize(std::min(sorted.size(), kFailureGroupsMax));
@@ -52,7 +53,7 @@ bool needs_more_time(const State& state, const model::Job& job) {
 std::string advised_time(const State& state, const model::Job& job, bool has_timed_out) {
   constexpr std::uint16_t kTwice = 200;
   const std::uint32_t longest = longest_max_time(state, job);
-  const std::string at_most = fmt::format(" --time={}", longest);
+  std::string at_most = fmt::format(" --time={}", longest);
   if (exceeds_max_time(state, job)) return at_most;
   const auto doubled = recovery::more_time(job, kTwice);
   if (!has_timed_out || !doubled || !needs_more_time(state, job)) return "";
