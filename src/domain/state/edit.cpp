@@ -9,6 +9,7 @@
 #include "model/job_size.hpp"
 #include "recovery/retry.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/jobs/accrual.hpp"
 #include "state/jobs/burst_buffers.hpp"
 #include "state/jobs/cron.hpp"
@@ -157,6 +158,7 @@ void put_job(ClusterState& state, Job job) {
   count_submitted(state, old, &job);
   count_in_totals(state, old, job);
   if (old && runs(*old) && !runs(job)) count_rest(state, *old, job.end_time ? job.end_time : state.now);
+  follow_budgets(state, old, job);
   auto shared = std::make_shared<const Job>(std::move(job));
   index_job(state, shared);
   if (shared->fed) state.unsettled.push_back(id);
@@ -183,6 +185,8 @@ void forget(ClusterState& state, const Job& job) {
   count_in_array(state, &job, nullptr);
   state.dependency_watch.changed(&job, nullptr);
   state.timed.erase(job.id.v);
+  if (state.budgets && state.budgets->charges_of(job.id))
+    edit_budgets(state, [&](budget::Ledger& ledger) { ledger.forget(job.id); });
   state.jobs.erase(job.id.v);
   note_purged(state, job);
   state.dependencies_stale = true;

@@ -180,7 +180,7 @@ void Pass::wait_for_licenses(const QueueEntry& entry, std::uint32_t task) {
 /// A job that waits for nodes is checked with its request, and with what idle nodes would allocate to it.
 JobReason Pass::limit_without_nodes(const QueueEntry& entry, Outcome outcome) {
   const JobReason limit = quotas_.accounting().unplaced(in_.job_of(entry), entry.partition);
-  const bool has_limits = in_.view.settings.enforce & model::enforce_flag::limits;
+  const bool has_limits = (in_.view.settings.enforce & model::enforce_flag::limits) || in_.view.budgets;
   if (limit != JobReason::none || outcome != Outcome::busy || !has_limits || in_reservation(entry)) return limit;
   const std::optional<Holding>& holding = capacity_.when_idle(shapes_.of(entry));
   return holding ? quotas_.after(entry, *holding) : JobReason::none;
