@@ -7,6 +7,7 @@
 #include "cli/accounts.hpp"
 #include "cli/audit.hpp"
 #include "cli/backup.hpp"
+#include "cli/budget.hpp"
 #include "cli/backup_rotation.hpp"
 #include "cli/cluster.hpp"
 #include "cli/config_check.hpp"
@@ -400,10 +401,10 @@ void audit_command(CLI::App& app, int& status) {
 
 void accounts_commands(CLI::App& app, int& status) {
   static AccountsOptions options;
-  auto* parent = app.add_subcommand("accounts", "manage accounts, users, QOS and limits with a file");
+  auto* parent = app.add_subcommand("accounts", "manage accounts, users, QOS, limits and grants with a file");
   parent->require_subcommand(1);
   auto* plan = parent->add_subcommand("plan", "show what 'apply' would change; exit status 3 if it affects jobs");
-  auto* apply = parent->add_subcommand("apply", "show the plan, ask, and make all of its changes in one transaction");
+  auto* apply = parent->add_subcommand("apply", "show the plan, ask, and make its changes: the accounts in one transaction, and then the grants");
   for (auto* command : {plan, apply}) {
     command->add_option("FILE", options.file, "file in the format of 'sacctmgr dump'")->required();
     command->add_flag("--prune", options.prunes, "also remove what the file lacks");
@@ -632,6 +633,8 @@ int run(int argc, char** argv) {
   report_commands(app, status);
   audit_command(app, status);
   accounts_commands(app, status);
+  budget_commands(app, status);
+  balance_command(app, status);
   local_commands(app, status);
   cluster_commands(app, status);
   administration_commands(app, status);

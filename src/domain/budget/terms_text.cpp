@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "acct/tres_name.hpp"
 #include "base/numbers.hpp"
 #include "base/time_zone.hpp"
 #include "base/utf8.hpp"
@@ -139,6 +140,13 @@ Result<std::uint32_t> parse_month(std::string_view text) {
 }
 
 std::string month_text(std::uint32_t month) { return kUtcZone.text(begin_of_month(month), "%Y-%m"); }
+
+Key known_spelling(const Key& key, const acct::Books& books, const std::string& cluster) {
+  Key known{books.account_assoc(cluster, key.first) ? key.first : lower(key.first), lower(key.second)};
+  for (const auto& [id, tres] : books.tres.rows())
+    if (std::string name = acct::tres_name(*tres); same_word(name, key.second)) known.second = std::move(name);
+  return known;
+}
 
 Result<void> set_grant_key(Grant& grant, std::string_view key, std::string_view value) {
   if (key == "name") {

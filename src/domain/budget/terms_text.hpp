@@ -15,6 +15,9 @@ Result<TimeS> parse_date(std::string_view text);
 Result<std::uint32_t> parse_month(std::string_view text);
 std::string month_text(std::uint32_t month);
 
+/// The account and the TRES as the books spell them, or else in lower case.
+Key known_spelling(const Key& key, const acct::Books& books, const std::string& cluster);
+
 /// Sets one of name, amount, every, from and until.
 Result<void> set_grant_key(Grant& grant, std::string_view key, std::string_view value);
 /// Sets whenempty or warnat.

@@ -32,6 +32,8 @@ bool has_mistyped_mark(std::string_view line) {
 
 class BudgetLineReader {
  public:
+  explicit BudgetLineReader(const SpellKey& spell) : spell_(spell) {}
+
   Result<void> put(std::string_view text, std::size_t number) {
     if (!same_word(text.substr(0, kBudgetMark.size()), kBudgetMark))
       return has_mistyped_mark(text)
@@ -48,8 +50,9 @@ class BudgetLineReader {
 
  private:
   Result<budget::Terms*> terms_of(DumpLine& line) {
-    budget::Terms terms{.account = lower(line.name)};
-    if (line.record.contains("tres")) terms.tres = lower(take_value(line.record, "tres"));
+    budget::Key key{line.name, line.record.contains("tres") ? take_value(line.record, "tres") : "billing"};
+    key = spell_ ? spell_(key) : budget::Key(lower(key.first), lower(key.second));
+    const budget::Terms terms{.account = key.first, .tres = key.second};
     for (const std::string& name : {terms.account, terms.tres})
       if (name.empty() || printable(name) != name)
         return fail(Errc::einval, "the account or the TRES is empty, has a control character, or is not UTF-8");
@@ -81,14 +84,15 @@ class BudgetLineReader {
     return {};
   }
 
+  const SpellKey& spell_;
   ListedBudgets listed_;
   std::set<budget::Key> with_budget_line_;
 };
 
 }  // namespace
 
-Result<ListedBudgets> read_budget_lines(std::string_view text) {
-  BudgetLineReader reader;
+Result<ListedBudgets> read_budget_lines(std::string_view text, const SpellKey& spell) {
+  BudgetLineReader reader(spell);
   LineReader lines(text);
   while (const auto line = lines.next())
     if (const auto done = reader.put(trimmed(*line), lines.number()); !done)
@@ -99,8 +103,11 @@ Result<ListedBudgets> read_budget_lines(std::string_view text) {
 std::string budget_lines(const budget::Terms& terms) {
   const std::string subject =
       fmt::format("'{}'{}", terms.account, terms.tres == "billing" ? "" : ":TRES='" + terms.tres + "'");
-  std::string text = fmt::format("{} Budget - {}:WhenEmpty='{}':WarnAt={}%\n", kBudgetMark, subject,
-                                 budget::when_empty_text(terms), terms.warn_percent);
+  std::string text;
+  if (terms.grants.empty() || terms.when_empty != budget::WhenEmpty::hold ||
+      terms.warn_percent != budget::Terms().warn_percent)
+    text = fmt::format("{} Budget - {}:WhenEmpty='{}':WarnAt={}%\n", kBudgetMark, subject,
+                       budget::when_empty_text(terms), terms.warn_percent);
   for (const budget::Grant& grant : terms.grants) {
     text += fmt::format("{} Grant - {}:Name='{}':Amount={}", kBudgetMark, subject, grant.name,
                         budget::exact_amount_text(grant.amount));

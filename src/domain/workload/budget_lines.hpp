@@ -3,6 +3,7 @@
 //   #FLURM Grant - 'physics':Name='base':Amount=5000h:Every=month
 //   #FLURM Budget - 'physics':WhenEmpty=qos:scavenger:WarnAt=20%
 #pragma once
+#include <functional>
 #include <map>
 
 #include "budget/ledger.hpp"
@@ -15,8 +16,10 @@ struct ListedBudget {
 };
 using ListedBudgets = std::map<budget::Key, ListedBudget>;
 
-/// Ignores all other lines. Errors: einval, after "line N: ".
-Result<ListedBudgets> read_budget_lines(std::string_view text);
+using SpellKey = std::function<budget::Key(const budget::Key&)>;
+
+/// Ignores all other lines. Without `spell`, accounts and TRES are in lower case. Errors: einval, after "line N: ".
+Result<ListedBudgets> read_budget_lines(std::string_view text, const SpellKey& spell = {});
 
 /// What read_budget_lines() reads back as these terms.
 std::string budget_lines(const budget::Terms& terms);

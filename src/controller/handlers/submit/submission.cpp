@@ -8,6 +8,7 @@
 #include "auth/hosts.hpp"
 #include "handlers/access/user_lookup.hpp"
 #include "handlers/submit/burst_buffer.hpp"
+#include "handlers/submit/price.hpp"
 #include "handlers/submit/retry.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "io/clock.hpp"
@@ -115,6 +116,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   }
   if (const std::string warning = ignored_options_warning(desc, *c.config); checked && !warning.empty())
     words += (words.empty() ? "" : "\n") + warning;
+  if (checked && !from.is_trial) add_price(words, *snapshot, *checked, io::now());
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
 }
