@@ -153,7 +153,7 @@ withPage('the queue cuts off no ordinary cell at any width', {}, async (page, se
 withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
   run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
   for (const [name, text] of [['Where', 'Free now'], ['Nodes', '<b>fan</b>'], ['Plan', 'drained: <b>fan</b>'], ['History', 'need an accounting daemon'],
-    ['Trends', '8 total'], ['Goodput', 'Idle in jobs'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Controllers', 'leader'],
+    ['Trends', '8 total'], ['Goodput', 'Idle in jobs'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Budgets', 'No budget covers'], ['Controllers', 'leader'],
     ['Queue', 'Nodes / reason']]) {
     await page.getByRole('link', {name}).click();
     await see(text);

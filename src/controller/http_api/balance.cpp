@@ -155,7 +155,8 @@ http::Response budget_list(const Asked& asked, TimeS now) {
     return {200, "text/plain; charset=utf-8", std::move(lines)};
   }
   const BudgetRows rows(*asked.state, budgets, now);
-  return asked.answer(Report{Json::object().set("budgets", rows.json()),
+  const std::uint64_t revision = asked.state->budgets ? asked.state->budgets->revision() : 0;
+  return asked.answer(Report{Json::object().set("revision", revision).set("budgets", rows.json()),
                              rows.empty() ? "There is no budget.\n" : rows.rules_text() + rows.grants_text()});
 }
 

@@ -1,4 +1,5 @@
 // The frame of the page. A view is a function that fills <main> and returns what brings it up to date.
+import {budgets} from './budgets.js';
 import {destroyCharts} from './charts.js';
 import {ask, cluster, follow, now, polled} from './cluster.js';
 import {dateAndTime, el, fill, note, zone} from './dom.js';
@@ -14,7 +15,7 @@ import {queue} from './queue.js';
 import {trends} from './trends.js';
 import {where} from './where.js';
 
-const views = new Map(Object.entries({queue, where, history: pastJobs, job, nodes, node, plan, trends, goodput, limits, accounts, controllers}));
+const views = new Map(Object.entries({queue, where, history: pastJobs, job, nodes, node, plan, trends, goodput, limits, accounts, budgets, controllers}));
 const one = selector => document.querySelector(selector);
 const linkInAddress = () => location.hash.match(/^#sign-in\?link=(.*)/)?.[1];
 let update = null, updated = 0, wasReady = false, hadJobs = false, role;
