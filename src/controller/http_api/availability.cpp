@@ -9,6 +9,7 @@
 #include "base/words.hpp"
 #include "conf/retry_options.hpp"
 #include "fmt/ranges.h"
+#include "handlers/submit/price.hpp"
 #include "handlers/submit/submission.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/expected_start.hpp"
@@ -119,7 +120,7 @@ io::Task<> add_forecasts(WorkerGroup& workers, const sched::Limits& limits, cons
     if (!answer.requested || !*answer.requested) continue;
     if (++forecasts > kForecastsMax || cpu_ms >= kForecastsCpuMs) break;
     auto forecasting = workers.run(asked.viewer.name, [&] {
-      const model::Job job = after_move_by_budget(*asked.state, **answer.requested, now);
+      const model::Job job = ctld::after_move_by_budget(*asked.state, **answer.requested, now);
       const std::int64_t before_ms = thread_cpu_ms();
       sched::View with = ctld::scheduler_view(*asked.state);
       with.pending.set(job.id.v, std::make_shared<const model::Job>(job));

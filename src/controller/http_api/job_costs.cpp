@@ -90,21 +90,6 @@ std::string available_text(const State& state, const model::Job& job, TimeS now)
   return parts.empty() ? "" : fmt::format("Available to your jobs: {}.", fmt::join(parts, "; "));
 }
 
-model::Job after_move_by_budget(const State& state, model::Job job, TimeS now) {
-  const std::vector<budget::Quote> quotes = state::quote_request(state, job, now);
-  const budget::Quote* worst = budget::worst_shortfall(quotes);
-  if (!worst || worst->cover() != budget::Cover::empty) return job;
-  const acct::Qos* qos = state.books->find_qos(worst->budget->terms().qos);
-  if (!qos || qos->deleted) return job;
-  auto request = std::make_shared<model::JobRequest>(*job.request);
-  request->qos = qos->name;
-  request->qos_list.clear();
-  job.request = std::move(request);
-  job.qos = qos->id;
-  job.qos_by_operator = true;
-  return job;
-}
-
 void add_costs(Report& report, const State& state, const Viewer& viewer, const model::Job& job, TimeS now) {
   if (!state.budgets || !viewer.may(Action::view_usage, job)) return;
   std::string lines;

@@ -13,8 +13,6 @@ std::string price_note(const State& state, const model::Job& job, TimeS now);
 std::string budget_shortfall(const State& state, const model::Job& job, TimeS now);
 /// A sentence on what the budgets of the job's account have available; empty if it has none.
 std::string available_text(const State& state, const model::Job& job, TimeS now);
-/// The job as it will be queued once an empty budget has moved it to another QOS; or else as it is.
-model::Job after_move_by_budget(const State& state, model::Job job, TimeS now);
 
 /// Adds the price of a pending job, and what the job's runs were charged, as far as the viewer may see that.
 void add_costs(Report& report, const State& state, const Viewer& viewer, const model::Job& job, TimeS now);

@@ -94,6 +94,7 @@ class Budgets(unittest.TestCase):
         self.assertIn("No renewal will cover the job", c.price("-c4", "-t100-0"))
         for client in (("sbatch", "--test-only", *SLEEP), ("srun", "true"), ("salloc", "true")):
             self.assertIn("costs up to 0.5 billing hours", c.try_run(client[0], "-t30", *client[1:], user=BOB).stderr)
+        self.assertIn("No renewal will cover the job", c.refused("sbatch", "--test-only", "-t999-0", *SLEEP, user=BOB))
         self.assertRegex(self.flurm("where -G2 -t600", ANN), r" now\n.*20 gres/gpu hours.*will move to QOS borrow")
 
     def test_a_job_that_waits_for_the_renewal(self):

@@ -71,6 +71,21 @@ std::string price_text(const state::ClusterState& state, const model::Job& job,
   return printable(text);
 }
 
+model::Job after_move_by_budget(const state::ClusterState& state, model::Job job, TimeS now) {
+  const std::vector<budget::Quote> quotes = state::quote_request(state, job, now);
+  const budget::Quote* worst = budget::worst_shortfall(quotes);
+  if (!worst || worst->cover() != budget::Cover::empty) return job;
+  const acct::Qos* qos = state.books->find_qos(worst->budget->terms().qos);
+  if (!qos || qos->deleted) return job;
+  auto request = std::make_shared<model::JobRequest>(*job.request);
+  request->qos = qos->name;
+  request->qos_list.clear();
+  job.request = std::move(request);
+  job.qos = qos->id;
+  job.qos_by_operator = true;
+  return job;
+}
+
 void add_price(std::string& words, const state::ClusterState& state, const state::SubmitJob& command, TimeS now) {
   if (!state.budgets) return;
   Result<model::Job> job = trial_job(state, command, now);

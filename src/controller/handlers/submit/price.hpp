@@ -13,7 +13,10 @@ const budget::Quote& tightest_quote(const std::vector<budget::Quote>& quotes);
 std::string price_text(const state::ClusterState& state, const model::Job& job,
                        const std::vector<budget::Quote>& quotes, std::uint32_t tasks, TimeS now);
 
-/// Appends that line to `words` if a budget covers the job's account.
+/// The job as it will start once an empty budget has moved it to another QOS; or else as it is.
+model::Job after_move_by_budget(const state::ClusterState& state, model::Job job, TimeS now);
+
+/// Appends the line of price_text() to `words` if a budget covers the job's account.
 void add_price(std::string& words, const state::ClusterState& state, const state::SubmitJob& command, TimeS now);
 
 }  // namespace flurm::ctld

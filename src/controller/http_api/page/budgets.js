@@ -59,7 +59,7 @@ function recentMonths() {
 }
 
 const balances = ({budgets: all, quotas, remark}, isWanted = () => true) =>
-  [remark && note(remark), budgetTable(all.filter(isWanted)), grantTable(all.filter(isWanted)), quotaTable(quotas.filter(isWanted))];
+  [remark !== '' && note(remark), budgetTable(all.filter(isWanted)), grantTable(all.filter(isWanted)), quotaTable(quotas.filter(isWanted))];
 
 function oneAccount(main, body, parameters) {
   const account = parameters.get('account');
