@@ -115,6 +115,7 @@ void end_without_cleaning(ClusterState& state, JobId id, model::JobState to, Tim
     job.state = {to.base, to.flags | model::job_flag::completing};
     job.end_time = end;
     job.exit_code = 0;  // or RequeueExit would apply again
+    if (job.recovery && state.follows(Rule::refines_restores)) job.recovery->is_undecided = false;  // by the record
     job.sched_nodes.clear();
   });
   state.usage_counted = counted;
