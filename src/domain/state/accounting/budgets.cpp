@@ -103,7 +103,8 @@ void follow_budgets(ClusterState& state, const Job* before, const Job& after) {
   if (is_open && runs && ran) {
     const bool is_repriced = has_other_price(*before, after);
     if (!is_repriced && before->time_limit == after.time_limit) return;
-    const std::int64_t run_s = after.run_time(state.now);
+    // Accounting's new record can begin a second later, because its time tells it apart from the old one.
+    const std::int64_t run_s = after.run_time(std::max(state.now, after.resize_time));
     return edit_budgets(state, [&](Ledger& ledger) {
       ledger.set_rates(after.id, run_s, *state.books, demand_of_run(state, after, run_s), is_repriced, state.now);
     });
