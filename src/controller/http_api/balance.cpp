@@ -30,7 +30,8 @@ std::string budget_outlook(const Budget& budget, TimeS now) {
   if (!budget.is_in_force(now)) return "begins " + budget::date_text(budget.since());
   if (budget.funds().remaining() == 0) return "empty";
   if (const TimeS end = budget.runs_out_at()) return "about " + kUtcZone.text(end, "%F");
-  return budget.ends_at() ? "expires " + budget::date_text(budget.ends_at()) : "-";
+  if (budget.renews_at()) return "not before renewal";
+  return budget.ends_at() ? "expires " + budget::date_text(budget.ends_at()) : "not in sight";
 }
 
 Json grants_json(const Budget& budget, TimeS now) {

@@ -32,6 +32,8 @@ std::string add_charges(Json& json, const budget::JobCharges& charges, std::int6
   std::string lines;
   for (const budget::Charge& charge : charges.charges) {
     const budget::Amount so_far = charge.is_open ? charges.cost_so_far(charge, run_s) : 0;
+    const bool is_free = so_far == 0 && charge.draws.empty() && charge.settled == budget::Costs();
+    if (is_free && charges.charges.size() > 1) continue;  // such as a budget of GPUs, for a job without any
     const std::string text = charge_text(charge, so_far);
     list.add(Json::object()
                  .set("account", charge.budget.first)

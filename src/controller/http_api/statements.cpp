@@ -39,15 +39,21 @@ class StatementMaker {
     return std::move(all_);
   }
 
-  /// For each TRES, from the nearest budget that existed in the month.
+  /// For each TRES, from the nearest budget that existed in the month, and from those that saw more of its runs.
   Result<std::vector<Statement>> of_account(const std::string& name) && {
     FLURM_TRY(const std::string account, access_.named_account(name));
     for (const std::string& holder : access_.lineage(account))
-      for (const Budget* each : access_.budgets_of(holder)) {
-        const auto has_tres = [&](const Statement& made) { return made.budget.second == each->terms().tres; };
-        if (std::ranges::none_of(all_, has_tres)) FLURM_TRY_VOID(add(account, *each));
-      }
-    return std::move(all_);
+      for (const Budget* each : access_.budgets_of(holder)) FLURM_TRY_VOID(add(account, *each));
+    std::vector<Statement> kept;
+    std::map<std::string, Amount> most_by_tres;
+    for (Statement& each : all_) {
+      const Amount cost = each.costs.charged + each.costs.refunded + each.costs.waived;
+      const auto [most, is_nearest] = most_by_tres.try_emplace(each.budget.second, cost);
+      if (!is_nearest && cost <= most->second) continue;
+      most->second = cost;
+      kept.push_back(std::move(each));
+    }
+    return kept;
   }
 
  private:

@@ -133,6 +133,10 @@ class Budgets(unittest.TestCase):
         (bobs,) = [each for each in whole["lines"] if each["user"] == BOB]
         (part,) = self.described("Statements", "balance chem --statement", BOB)["statements"]
         self.assertEqual((part["budget_account"], part["lines"], "opening_seconds" in part), ("science", [bobs], False))
+        self.flurm("budget grant chem 1h")
+        both = self.described("Statements", "balance chem --statement", BOB)["statements"]
+        self.flurm("budget remove --yes chem")
+        self.assertEqual([(each["budget_account"], each["lines"]) for each in both], [("chem", []), ("science", [bobs])])
         text = self.flurm("balance science --statement", ANN)
         self.assertRegex(text, r"(?s)Granted +5,100\n.*\(other users\) +\d")
         self.assertNotRegex(text, rf"\b{BOB}\b")

@@ -16,16 +16,19 @@ const shortTable = (heads, rows, cellsOf) => [table(heads, rows.slice(0, ROWS_MA
 function usedPart({granted_seconds: granted, charged_seconds: charged, set_aside_seconds: setAside}) {
   const title = `Of ${hours(granted)} hours, ${hours(charged)} are charged and ${hours(setAside)} set aside`;
   const part = (seconds, kind) => el('i', {class: kind, style: {width: `${granted ? 100 * seconds / granted : 0}%`}});
-  return el('span', {class: 'meter', role: 'img', 'aria-label': title, title}, part(charged, 'charged'), part(setAside, 'set-aside'));
+  return el('span', {class: 'meter', role: 'img', 'aria-label': title, title}, part(charged, 'charged'), part(setAside, 'set-aside'),
+    part(granted - charged - setAside, 'good'));
 }
+
+const legend = (name, kind) => el('span', {class: 'unbroken'}, el('span', {class: kind}, '■ '), name);
 
 // Those that near their end come first.
 const budgetTable = budgets => budgets.length > 0 && el('div', {class: 'balances'}, section('Budgets, in hours',
-  shortTable(['Account', 'TRES', 'Granted', el('span', {class: 'charged'}, 'Charged'), el('span', {class: 'set-aside'}, 'Set aside'), 'Available',
+  shortTable(['Account', 'TRES', 'Granted', legend('Charged', 'charged'), legend('Set aside', 'set-aside'), legend('Available', 'good'),
     'Renewal', 'Runs out', 'When empty'], budgets.toSorted((a, b) => b.near_end - a.near_end), each => [
     statementLink(each.account), each.tres, hours(each.granted_seconds), hours(each.charged_seconds), hours(each.set_aside_seconds),
     [hours(each.available_seconds), usedPart(each)], utcDay(each.renews_at),
-    el('span', {class: each.near_end ? 'bad' : null}, each.outlook === '-' ? '' : each.outlook.replace(/T\S+/, '').split(' ').map(word => [el('span', {class: 'date'}, word), ' '])),
+    el('span', {class: each.near_end ? 'bad' : null}, each.outlook.replace(/T\S+/, '').split(' ').map(word => [el('span', {class: 'unbroken'}, word), ' '])),
     whenEmpty(each.when_empty)]),
   note("Dates are in UTC. An account's name leads to its monthly statements.")));
 
@@ -43,7 +46,7 @@ function quotaTable(accounts) {
 }
 
 const SUMS = {opening: 'Opening balance', granted: 'Granted', expired: 'Expired', charged: 'Charged', closing: 'Closing balance',
-  refunded: 'Refunded, not charged', waived: 'Waived, not charged'};
+  refunded: 'Refunded', waived: 'Waived'};
 
 const statement = (each, period) => section(`Statement for ${period}, in ${each.tres} hours`,
   each.budget_account !== each.account && el('p', {}, 'The jobs are charged to the budget of ', statementLink(each.budget_account), '.'),
