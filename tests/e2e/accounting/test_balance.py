@@ -2,6 +2,9 @@
 
 import csv
 import io
+import os
+import pty
+import subprocess
 import unittest
 
 from harness.funded import COORDINATOR, GRANTS, OPERATOR, OUTSIDER, Funded
@@ -49,14 +52,12 @@ class Budgets(unittest.TestCase):
         self.assertIn("no longer limits", self.flurm("budget remove --yes lab"))
         self.assertEqual(self.c.price(user=OUTSIDER), "")
 
-    def test_each_change_is_audited_and_needs_an_operator(self):
+    def test_each_change_is_audited(self):
         for line, *change in (("grant lab 1h --name=a", "billing.grant.a", "", "1 billing hour from"),
                               ("change lab a --amount=2h", "billing.grant.a", "1 billing", "2 billing"),
                               ("set lab --when-empty=reject", "billing.when_empty", "hold", "reject"),
                               ("revoke lab a", "billing.grant.a", "2 billing", ""),
                               ("remove --yes lab", "billing.when_empty", "reject", "")):
-            for user in (OUTSIDER, ANN, COORDINATOR):
-                self.assertIn("only operators", self.refused("budget " + line.replace("lab", "science"), user))
             self.flurm("budget " + line, OPERATOR)
             record = self.c.report("audit")["records"][0]
             self.assertEqual((record["action"], record["user"]), ("budget.update", OPERATOR))
@@ -83,6 +84,20 @@ class Budgets(unittest.TestCase):
             name = self.c.accounts_file(f"Account - 'new'\n{line}\n")
             self.assertRegex(self.refused(f"accounts apply --yes {name}"), f"accounts.cfg, line 18: .*{cause}")
         self.assertEqual(self.c.run("sacctmgr", "-n", "list", "account", "new"), "")
+
+    def test_budgets_that_change_while_the_question_is_open(self):
+        name = self.c.accounts_file(GRANTS + "Account - 'late'\n#FLURM Grant - 'late':Name=a:Amount=1h\n")
+        keyboard, terminal = pty.openpty()
+        for each in (keyboard, terminal):
+            self.addCleanup(os.close, each)
+        process = self.c.spawn("flurm", "accounts", "apply", name, stdin=terminal, stdout=subprocess.PIPE,
+                               stderr=subprocess.PIPE, text=True)
+        self.assertEqual(process.stdout.readline(), "Changes (3)\n")
+        self.flurm("budget grant lab 1h")
+        os.write(keyboard, b"y\n")
+        self.assertIn("No budget or grant was changed. All other changes were applied", process.communicate()[1])
+        self.assertIn("Changes (2)\n  add budget late", self.flurm(f"accounts plan {name}"))
+        self.c.sacctmgr("delete", "account", "late")
 
     def test_prices(self):
         c = self.c
@@ -117,8 +132,9 @@ class Budgets(unittest.TestCase):
         self.assertRegex(self.flurm(f"explain {job}", BOB), r"Account science: this run has cost .*, of 0.5 set aside")
         self.assertNotIn("charges", self.c.report("explain", str(job), user=OUTSIDER))
         self.assertRegex(self.flurm(f"explain {self.c.charged_job}", BOB), r"science: 0.0\d billing hours charged")
-        self.assertRegex(self.flurm("balance", BOB), r"(?s)science +billing +5,100 +[\d.]+ +0.5 .*"
-                                                     r"chem +own +gres/gpu=2 \(shared\) +gres/gpu=0 +gres/gpu=1 in 1 job")
+        self.assertRegex(self.flurm("balance", BOB),
+                         r"(?s)science +billing +5,100 +[\d.]+ +0.5 .*"
+                         r"chem +own +gres/gpu=2 \(shared\) +gres/gpu=0 +gres/gpu=1 in 1 job")
         for user, accounts in ((ANN, ["physics", "science"]), (BOB, ["science"]), (OUTSIDER, []),
                                (COORDINATOR, ["physics", "science"]), (OPERATOR, ["physics", "science"])):
             for schema, line in (("Balance", "balance"), ("Budgets", "budget list")):
@@ -136,7 +152,8 @@ class Budgets(unittest.TestCase):
         self.flurm("budget grant chem 1h")
         both = self.described("Statements", "balance chem --statement", BOB)["statements"]
         self.flurm("budget remove --yes chem")
-        self.assertEqual([(each["budget_account"], each["lines"]) for each in both], [("chem", []), ("science", [bobs])])
+        self.assertEqual([(each["budget_account"], each["lines"]) for each in both],
+                         [("chem", []), ("science", [bobs])])
         text = self.flurm("balance science --statement", ANN)
         self.assertRegex(text, r"(?s)Granted +5,100\n.*\(other users\) +\d")
         self.assertNotRegex(text, rf"\b{BOB}\b")

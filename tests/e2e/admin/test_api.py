@@ -104,6 +104,7 @@ class OpenCluster(unittest.TestCase):
             self.assertIn("allowed", self.c.ask("/api/jobs" + path, status=400)["error"])
         self.assertIn("not a valid job ID; use 12", self.c.flurm_refused("explain", "my job"))
         self.assertIn("sacct", self.c.flurm_refused("explain", "999999"))
+        self.assertIn("AccountingStorageEnforce=associations", self.c.flurm_refused("budget", "grant", "lab", "1h"))
         self.c.ask("/api/jobs/1/cancel", status=405)
 
     def test_the_status_line_has_the_standard_phrase(self):
