@@ -96,12 +96,7 @@ Result<void> backfill_order(std::string_view value, FlurmConf& out) {
 }
 
 /// For keys whose default is in days, where nobody means the minutes that a bare number stands for in --time.
-Result<std::uint32_t> parse_long_time_s(std::string_view value) {
-  if (value != "0" && !value.empty() && value.find_first_not_of("0123456789") == value.npos)
-    return fail(Errc::einval, "'{0}' has no unit; write {0}-0 for days, {0}:00:00 for hours, or {0}:00 for minutes",
-                value);
-  return parse_time_s(value);
-}
+Result<std::uint32_t> parse_long_time_s(std::string_view value) { return parse_time_with_unit_s(value, true); }
 
 template <std::uint32_t model::BackfillPolicy::* seconds, auto parse = parse_time_s>
 Result<void> backfill_time(std::string_view value, FlurmConf& out) {

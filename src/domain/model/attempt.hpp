@@ -17,6 +17,8 @@ namespace flurm::model {
 
 /// In place of a signal in a wait status: the low bits of ESLURMD_IO_ERROR.
 inline constexpr std::uint32_t kCannotOpenStreams = 53;
+/// The wait status of `exit 1`.
+inline constexpr std::uint32_t kExitedWithOne = 1 << 8;
 
 /// The numbers are stored, so only append.
 enum class Outcome : std::uint8_t {

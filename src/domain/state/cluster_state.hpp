@@ -170,7 +170,8 @@ struct ClusterState {
   PersistentMap<model::Job> timed;         // waiting ones that a tick has to look at: is_timed()
   PersistentMap<model::Job> buffered;      // jobs whose burst buffer is not complete
   PersistentMap<model::Job> stall_watched;  // running jobs with a stall timeout
-  PersistentMap<model::Job> keeping;       // waiting ones for which model::keeps_nodes() holds
+  PersistentMap<model::Job> keeping;       // jobs for which model::withholds_nodes() holds
+  PersistentMap<JobId> replacements;       // (replaced job << 32 | job); see state/jobs/replacement.hpp
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<ArrayCounts> array_counts;  // of those, by array job
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)

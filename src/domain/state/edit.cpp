@@ -14,6 +14,7 @@
 #include "state/jobs/burst_buffers.hpp"
 #include "state/jobs/cron.hpp"
 #include "state/jobs/partition_list.hpp"
+#include "state/jobs/replacement.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 #include "state/jobs/het_components.hpp"
 #include "state/jobs/job_indexes.hpp"
@@ -185,6 +186,7 @@ void forget(ClusterState& state, const Job& job) {
   count_in_array(state, &job, nullptr);
   state.dependency_watch.changed(&job, nullptr);
   state.timed.erase(job.id.v);
+  state.replacements.erase(replacement_key(job));
   if (state.budgets && state.budgets->charges_of(job.id))
     edit_budgets(state, [&](budget::Ledger& ledger) { ledger.forget(job.id); });
   state.jobs.erase(job.id.v);
@@ -355,7 +357,7 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   job.next_step = 0;
   job.used = {};
   job.outcome = model::Outcome::none;
-  if (may_run_again(*job.request)) job.cancelled_by = kNoVal32;
+  if (recovery::may_run_again(*job.request)) job.cancelled_by = kNoVal32;
   if (job.recovery)
     job.recovery = model::Recovery{job.recovery->retries, job.recovery->avoided_nodes, job.recovery->continuations};
   job.started_by = model::StartedBy::unknown;

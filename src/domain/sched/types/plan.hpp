@@ -41,7 +41,7 @@ struct View {
   PersistentMap<model::RunHistory> run_history;       // by user id
   PersistentMap<model::UserFailures> user_failures;   // likewise
   std::vector<model::BarredUsers> barred_users;
-  PersistentMap<model::Job> keeping{};  // those of `pending` that keep nodes
+  PersistentMap<model::Job> keeping{};  // jobs for which model::withholds_nodes() holds
   std::shared_ptr<const budget::Ledger> budgets{};  // null: there never were any
 };
 
