@@ -186,11 +186,8 @@ class BudgetOrder {
     if (!changed.is_in_force(now_))
       return say(fmt::format("The budget applies from {}. Jobs that start before then are not limited or charged.",
                              budget::date_text(changed.since())));
-    say(fmt::format("Available now: {}. Jobs that the budget does not cover {}.",
-                    budget::amount_text(changed.funds().available(), terms.tres),
-                    terms.when_empty == budget::WhenEmpty::move   ? "move to QOS " + terms.qos
-                    : terms.when_empty == budget::WhenEmpty::hold ? "stay pending"
-                                                                  : "are rejected"));
+    say(fmt::format("Available now: {}. {}", budget::amount_text(changed.funds().available(), terms.tres),
+                    budget::when_empty_sentence(terms)));
     if (!was_in_force)
       say("From now on, jobs of the account and its subaccounts need a time limit. Running jobs are not charged.");
   }

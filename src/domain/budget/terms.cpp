@@ -137,6 +137,12 @@ std::string when_empty_text(const Terms& terms) {
   return terms.when_empty == WhenEmpty::hold ? "hold" : "reject";
 }
 
+std::string when_empty_sentence(const Terms& terms) {
+  const std::string otherwise = terms.when_empty == WhenEmpty::hold ? "stay pending" : "are rejected";
+  return fmt::format("Jobs that the budget does not cover {}.",
+                     terms.when_empty == WhenEmpty::move ? "move to QOS " + terms.qos : otherwise);
+}
+
 void fields(codec::Archive& ar, Grant& grant) {
   ar("name", grant.name);
   ar("amount", grant.amount);

@@ -78,6 +78,8 @@ std::string_view every_name(Every every);
 std::string grant_text(const Grant& grant, std::string_view tres);
 /// "hold", "reject", "qos:scavenger".
 std::string when_empty_text(const Terms& terms);
+/// A sentence on what happens to jobs when the budget is empty.
+std::string when_empty_sentence(const Terms& terms);
 
 void fields(codec::Archive& ar, Grant& grant);
 void fields(codec::Archive& ar, Terms& terms);

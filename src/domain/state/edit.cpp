@@ -187,8 +187,7 @@ void forget(ClusterState& state, const Job& job) {
   state.dependency_watch.changed(&job, nullptr);
   state.timed.erase(job.id.v);
   state.replacements.erase(replacement_key(job));
-  if (state.budgets && state.budgets->charges_of(job.id))
-    edit_budgets(state, [&](budget::Ledger& ledger) { ledger.forget(job.id); });
+  forget_charges(state, job);
   state.jobs.erase(job.id.v);
   note_purged(state, job);
   state.dependencies_stale = true;

@@ -24,11 +24,8 @@ MailText budget_mail(const budget::Budget& budget, const std::string& cluster) {
     text.body += fmt::format("Its last grant ends on {}.\n", budget::date_text(end));
   if (const TimeS renewal = budget.renews_at())
     text.body += fmt::format("It is renewed on {}.\n", budget::date_text(renewal));
-  text.body += fmt::format("Jobs that it does not cover {}.\n\nFor details, run: flurm balance {}\n",
-                           terms.when_empty == budget::WhenEmpty::hold     ? "stay pending"
-                           : terms.when_empty == budget::WhenEmpty::reject ? "are rejected"
-                                                                           : "move to QOS " + terms.qos,
-                           terms.account);
+  text.body +=
+      fmt::format("{}\n\nFor details, run: flurm balance {}\n", budget::when_empty_sentence(terms), terms.account);
   return text;
 }
 

@@ -131,6 +131,16 @@ void abandon_charges(ClusterState& state, JobId id) {
   edit_budgets(state, [&](Ledger& ledger) { ledger.stop_run(id, run_s, state.now); });
 }
 
+void forget_charges(ClusterState& state, const Job& job) {
+  const budget::JobCharges* charges = state.budgets ? state.budgets->charges_of(job.id) : nullptr;
+  if (!charges) return;
+  if (charges->is_open()) {
+    abandon_charges(state, job.id);
+    settle_budgets(state, job);
+  }
+  edit_budgets(state, [&](Ledger& ledger) { ledger.forget(job.id); });
+}
+
 std::vector<Quote> quote_request(const ClusterState& state, const Job& job, TimeS now) {
   if (!state.budgets || state.budgets->covering(*state.books, job.assoc, job.request->account.str(), now).empty())
     return {};

@@ -14,6 +14,8 @@ void edit_budgets(ClusterState& state, const std::function<void(budget::Ledger&)
 void follow_budgets(ClusterState& state, const model::Job* before, const model::Job& after);
 /// The run is charged for nothing since its last change of size, because its accounting record will be.
 void abandon_charges(ClusterState& state, JobId id);
+/// The job leaves the state. A run that goes on under Slurm gives back what it has set aside.
+void forget_charges(ClusterState& state, const model::Job& job);
 
 /// What one run of a job that has not started would cost, going by its request. Of its partitions and the QOS of its
 /// list, this is for the first one that the budgets cover best. Empty if no budget applies.
