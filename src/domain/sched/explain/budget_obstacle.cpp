@@ -26,7 +26,7 @@ Obstacle budget_obstacle(const View& view, const budget::Quote& quote, std::stri
   if (quote.cover() == Cover::set_aside) return found;
   found.until = present.covers_at(quote.price);
   found.is_permanent = !found.until;
-  found.text += found.until ? fmt::format(" It is renewed on {}.", budget::date_text(found.until))
+  found.detail += found.until ? fmt::format(" It is renewed on {}.", budget::date_text(found.until))
                             : " No renewal will be enough for it.";
   return found;
 }
