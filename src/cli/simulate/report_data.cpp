@@ -65,6 +65,9 @@ json variant_json(const SimulationReport& report, std::size_t i) {
               {"cpus", report.outcomes[i].cpus},
               {"gpus", report.outcomes[i].gpus},
               {"preempted", totals.preempted},
+              {"promoted", totals.promoted},
+              {"held_by_budget", totals.held_by_budget},
+              {"rejected_by_budget", totals.rejected_by_budget},
               {"rejected", json_of(totals.rejected)},
               {"never_started", json_of(totals.never_started)},
               {"cut_short", json_of(totals.cut_short)}};

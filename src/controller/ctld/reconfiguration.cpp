@@ -184,9 +184,13 @@ Reconfiguration::Step Reconfiguration::vet(LoadedConfig& loaded) {
   });
   co_await checking;
   log_diagnostics(loaded.diagnostics);
-  if (const auto state = c_.replica.snapshot(); state->books_version != 0)
+  if (const auto state = c_.replica.snapshot(); state->books_version != 0) {
     for (const auto check_names : {check_partition_qos, check_denied_names})
       if (checked) checked = check_names(*loaded.config, *state->books);
+    std::vector<conf::Diagnostic> reported;
+    if (const auto own = site::cluster_settings(loaded.texts, reported); own && checked)
+      checked = check_default_qos_list(own->default_qos_list, *state->books);
+  }
   if (checked && conf::changes_identity(*c_.config, *loaded.config))
     checked = fail(Errc::einval, "a new ClusterName or SlurmUser needs a restart");
   if (checked) co_return checked;

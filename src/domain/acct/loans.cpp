@@ -6,6 +6,7 @@
 #include <set>
 
 #include "acct/claim.hpp"
+#include "acct/promotion.hpp"
 
 namespace flurm::acct {
 namespace {
@@ -66,7 +67,7 @@ std::vector<AccountLoans> account_loans(const Books& books, const model::Setting
                                         const PersistentMap<model::Job>& active,
                                         const Running::PartitionNamed& partition_named) {
   const bool has_limits = settings.enforce & model::enforce_flag::limits;
-  if (!has_limits || !settings.preempt.enabled() || settings.preempt.by != model::PreemptRule::By::qos) return {};
+  if (!has_limits || !preempts_by_qos(settings)) return {};
   const LendingQos lending = find_lending_qos(books);
   if (lending.lenders.empty()) return {};
 

@@ -151,6 +151,20 @@ Result<void> shard_placement(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+/// A site with one QOS for each lab lists them all, and a job gets those of its association.
+Result<void> default_qos_list(std::string_view value, FlurmConf& out) {
+  constexpr std::size_t kNamesMax = 1000;
+  const std::string list = lower(value);
+  const std::vector<std::string_view> names = split_list(list);
+  if (names.size() > kNamesMax) return fail(Errc::einval, "{} QOS; allowed: at most {}", names.size(), kNamesMax);
+  out.default_qos_list.clear();
+  for (const std::string_view name : names) {
+    if (std::ranges::count(names, name) > 1) return fail(Errc::einval, "QOS {} is listed twice", name);
+    out.default_qos_list.append(out.default_qos_list.empty() ? "" : ",").append(name);
+  }
+  return {};
+}
+
 Result<void> lua_version(std::string_view value, FlurmConf& out) {
   FLURM_TRY(out.lua.version, one_word_of("compatible, 5.1, 5.3, 5.4", value));
   if (value == "5.1" && !is_built_with(BuildFeature::lua51))
@@ -261,6 +275,7 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s, parse_long_time_s>}, {}, cluster},
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}, cluster},
       {{.name = "ShardPlacement", .custom = shard_placement}, {}, cluster},
+      {{.name = "DefaultQOSList", .custom = default_qos_list}, "FLURM_DEFAULT_QOS_LIST", cluster},
       {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}, cluster_list},
       {{.name = "RetryMax", .custom = retry_rule<parse_retry_maximum, &RetryRules::maxima>}, {}, cluster_list},
       {{.name = "RetryKeepNodesTime", .custom = keep_nodes_time}, {}, cluster},

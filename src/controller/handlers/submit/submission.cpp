@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "admission/default_qos.hpp"
 #include "admission/job_options.hpp"
 #include "auth/hosts.hpp"
 #include "handlers/access/user_lookup.hpp"
@@ -101,6 +102,8 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
   auto snapshot = c.replica.snapshot();
   const Submitter submitter{.owner = owner, .is_slurm_user = actor.may(Action::act_for_user), .version = from.version};
+  if (auto set = apply_default_qos_list(*snapshot, c.default_qos_list, submitter, desc); !set)
+    co_return Checked{fail(set.error()), set.error().text};
   auto checked = validate_job(*snapshot, *c.config, c.admission, desc, submitter, kind, io::now());
   if (checked && checked->request.batch) {
     const JobKind job_kind{het_offset != kNoVal32, buffer->has_value(), desc.crontab_entry.has_value()};

@@ -83,9 +83,11 @@ class Examination {
       const auto nodes = cluster_.nodes_of(out_.forecast ? out_.forecast->nodes : "");
       const std::string epilog = nodes ? nodes_in_epilog(in_, *nodes) : "";
       Obstacle& leaving =
-          epilog.empty() ? add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.")
-                         : add(JobReason::resources, "The job is waiting for other jobs to release their nodes.",
-                               epilog.substr(1));
+          status_.awaits_limit
+              ? add(JobReason::resources, "The job is waiting for preempted jobs that fill a group limit to end.")
+          : epilog.empty() ? add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.")
+                           : add(JobReason::resources, "The job is waiting for other jobs to release their nodes.",
+                                 epilog.substr(1));
       for (const Preempted& each : plan_.preempted)
         if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
       return std::move(out_);

@@ -51,8 +51,7 @@ JobReason AssocLimits::before(const QueuedJob& queued, std::size_t partition) {
   std::vector<Known>& all = known_[policy_ ? partition_qos_[partition] : 0];
   if (all.size() <= queued.claim_kind) all.resize(queued.claim_kind + 1);
   Known& known = all[queued.claim_kind];
-  const std::uint64_t version = policy_ ? policy_->version() : 0;
-  if (known.at != version) known = {version, before(*queued.job, partition)};
+  if (known.at != version()) known = {version(), before(*queued.job, partition)};
   return known.reason;
 }
 

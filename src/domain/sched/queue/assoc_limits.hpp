@@ -43,6 +43,9 @@ class AssocLimits {
   bool reserves_nothing(const model::Job& job) const;
   /// MinPrioThreshold of its QOS or association; 0: none.
   std::uint32_t priority_threshold(const model::Job& job, std::size_t partition) const;
+  bool enforces_limits() const { return policy_.has_value(); }
+  /// Changes with each begin().
+  std::uint64_t version() const { return policy_ ? policy_->version() : 0; }
   /// It starts.
   void begin(const model::Job& job, std::size_t partition, const Holding& holding);
 
