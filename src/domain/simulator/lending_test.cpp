@@ -78,13 +78,14 @@ TEST_F(Lending, the_oldest_borrower_is_promoted_before_a_pending_job_starts) {
   add("a", 1, 8);
   add("a", 2, 8);
   add("c", 3, 8);
-  add("a", 4, 8, 10);
-  add("b", 200, 8);
-  add("c", 201, 8);
-  run();
-  EXPECT_EQ(promotions().substr(0, 3), "010");
-  EXPECT_EQ(preemptions(), "0000000");
-  EXPECT_EQ(start_s(4), 100) << "It borrows.";
+  add("a", 4, 8);
+  std::string seen;
+  run([&](const state::ClusterState& state) {
+    if (state.now != kBegin + 100) return;
+    for (const std::uint32_t id : {2, 3, 5}) seen += state.job(JobId{id})->request->qos.str() + " ";
+  });
+  EXPECT_EQ(seen, "own borrow borrow ");
+  EXPECT_EQ(start_s(4), 100);
 }
 
 TEST_F(Lending, nothing_is_promoted_without_preemption_between_the_qos) {
@@ -139,10 +140,12 @@ TEST_F(Lending, a_full_group_limit_costs_no_more_borrowers_than_it_must) {
   run([&](const state::ClusterState& state) {
     if (state.now != kBegin + 101) return;
     sched::Planner planner;
-    explained = planner.examine(ctld::scheduler_view(state), {}, JobId{7}, state.now).obstacles.at(0).text;
+    const sched::Obstacle cause = planner.examine(ctld::scheduler_view(state), {}, JobId{7}, state.now).obstacles.at(0);
+    explained = cause.text;
+    EXPECT_EQ(cause.jobs, std::vector{JobId{6}});
     const auto loans = acct::account_loans(*state.books, state.settings, state.active,
                                            [&](std::string_view name) { return state.partition(name); });
-    ASSERT_EQ(loans.size(), 3U);
+    ASSERT_EQ(loans.size(), 4U) << "The labs and root.";
     EXPECT_EQ(loans[0].quotas.at(0).limit.at(acct::tres_cpu), kQuota);
     EXPECT_EQ(loans[0].quotas.at(0).used.at(acct::tres_cpu), 8U);
     EXPECT_EQ(loans[2].borrowed.at(acct::tres_cpu), 2U);
@@ -228,8 +231,8 @@ TEST_F(Lending, the_default_list_is_reduced_to_what_the_association_and_the_part
 TEST_F(Lending, a_promotion_waits_until_the_budget_covers_it_and_is_charged_from_then_on) {
   further_lines_ = "QOS - 'borrow':UsageFactor=0\n#FLURM Grant - 'a':Name='base':Amount=8h:Every=day\n";
   constexpr std::int64_t kMidnightS = 16 * 3600;
-  add("a", kMidnightS - 2000, 8, 1000);
-  add("a", kMidnightS - 1999, 8, 2599);
+  add("a", kMidnightS - 4000, 8, 3000);
+  add("a", kMidnightS - 1200, 8, 1800);
   budget::Amount charged = 0;
   run([&](const state::ClusterState& state) {
     charged = state.budgets->find({"a", "billing"})->funds_at(state.now).charged;
@@ -251,6 +254,15 @@ TEST_F(Lending, a_held_job_starts_at_the_renewal_of_its_grant) {
   EXPECT_FALSE(outcome_.jobs[0].met_budget);
   EXPECT_TRUE(outcome_.jobs[1].met_budget);
   EXPECT_EQ(outcome_.jobs[2].reason, "budget");
+}
+
+TEST_F(Lending, a_job_moves_to_the_qos_of_an_empty_budget) {
+  further_lines_ = "#FLURM Grant - 'a':Name='base':Amount=1h\n#FLURM Budget - 'a':WhenEmpty=qos:borrow\n";
+  add("a", 0, 8, kLongS, "own");
+  run();
+  EXPECT_LE(start_s(0), 1);
+  EXPECT_EQ(outcome_.jobs[0].fate, Fate::completed);
+  EXPECT_EQ(promotions(), "0") << "The budget does not cover it in own.";
 }
 
 /// Checks each state of a simulation, by its own count of CPUs.

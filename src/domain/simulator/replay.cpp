@@ -7,6 +7,7 @@
 #include "model/priority.hpp"
 #include "simulator/executor.hpp"
 #include "simulator/node_keeper.hpp"
+#include "simulator/timed_rules.hpp"
 #include "state/accounting/usage.hpp"
 #include "state/preemption/turns.hpp"
 #include "state/reservations/reservations.hpp"
@@ -153,7 +154,9 @@ class Replay {
   /// A requeue sets a begin time, too.
   void watch_pending_jobs() {
     begin_times_.erase(begin_times_.begin(), begin_times_.upper_bound(state_.now));
-    PersistentMap<model::Job>::diff(watched_, state_.pending, [&](std::uint64_t, const auto&, const auto& job) {
+    PersistentMap<model::Job>::diff(watched_, state_.pending, [&](std::uint64_t, const auto& old, const auto& job) {
+      // An empty budget has added its QOS after the last pass.
+      if (old && job && old->request->qos_list != job->request->qos_list) begin_times_.insert(state_.now + 1);
       if (job && job->request->begin_time > state_.now) begin_times_.insert(job->request->begin_time);
       if (job) watch_pause(model::retry_paused_until(*job));
       if (job) executor_.note_budget_hold(*job);
@@ -180,9 +183,8 @@ class Replay {
   /// Whether a pending job can become able to start between the other events: by PreemptExemptTime, limits on
   /// running minutes, accrual, delayed dependencies, floating reservations, or reservations that depend on age.
   bool needs_polling() const {
-    const model::Settings& settings = state_.settings;
-    return settings.preempt.enabled() || settings.enforce & enforce_flag::limits || !state_.timed.empty() ||
-           !state_.reservations.empty() || limits_.options.bf_min_age_reserve != 0;
+    return has_timed_rules_ || !state_.timed.empty() || !state_.reservations.empty() ||
+           limits_.options.bf_min_age_reserve != 0;
   }
 
   TimeS next_periodic_event() const {
@@ -226,6 +228,7 @@ class Replay {
   Submitter submitter_;
   Executor executor_;
   NodeKeeper keeper_;
+  const bool has_timed_rules_ = has_timed_rules(state_);
   std::size_t submitted_ = 0;
   TimeS last_tick_, next_backfill_, next_renewal_;
   bool is_backfill_owed_ = false, had_dependent_jobs_ = false;

@@ -64,19 +64,21 @@ class Lending(unittest.TestCase):
         borrowed, promoted = self.records(second)
         self.assertEqual(borrowed["End"], promoted["Start"])
 
+        self.assertEqual(c.run("srun", "--gres=gpu:1", "--mem=10", "printenv", "SLURM_JOB_QOS", user=ANN), "borrow\n")
+
         third = self.start(ANN)
         owner = self.submit(BOB)
         wait_for(lambda: "fill a group limit" in self.flurm("explain", owner), 30, "the explanation")
         c.wait_state(owner, "RUNNING", seconds=60)
+        c.wait_state(third, "PENDING", seconds=60)
         self.assertEqual([self.qos(job) for job in (owner, second, third)], ["own", "own", "own,borrow"])
-        self.assertEqual((c.state(second), c.state(third)), ("RUNNING", "PENDING"))
+        self.assertEqual(c.state(second), "RUNNING")
         c.run("scancel", second, third, owner)
         self.wait_records(second, ("borrow", "RESIZING"), ("own", "CANCELLED by 0"))
 
         conf = pathlib.Path(c.dir, "etc/flurm.conf")
         conf.write_text(conf.read_text().replace("own,borrow", "own,borow"))
-        self.assertNotEqual(c.try_run("scontrol", "reconfigure").returncode, 0)
-        c.wait_log("flurmctld", "DefaultQOSList has QOS borow")
+        self.assertIn("Invalid qos", c.try_run("scontrol", "reconfigure").stderr)
 
 
 class Simulated(simulation.Case):

@@ -90,6 +90,9 @@ class Examination {
                                  epilog.substr(1));
       for (const Preempted& each : plan_.preempted)
         if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
+      if (status_.awaits_limit && leaving.job_count == 0)
+        name_running(leaving,
+                     [&](const auto& other) { return other.recovery && other.recovery->preempted_by == job_.id; });
       return std::move(out_);
     }
     if (!parts_.quotas.array_may_grow(job_))

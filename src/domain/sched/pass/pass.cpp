@@ -139,8 +139,9 @@ void Pass::start_tasks(const QueueEntry& entry) {
 
 /// Returns whether the job or task has its resources, at once or when its victims have gone.
 bool Pass::start_task(const QueueEntry& entry, std::uint32_t task) {
+  if (blocking_.stop_at(entry, stops_.find(entry))) return false;
   JobReason limit = quotas_.before(entry);
-  if (blocking_.stop_at(entry, reclaim_.firm(entry, limit))) return false;
+  if (stop_at_firm(entry, limit)) return false;
   const bool is_deferred = blocking_.is_deferred(entry) && !in_reservation(entry);
   std::optional<Preemption::Way> way(std::in_place);
   const Outcome outcome = place_now(entry, way->holding);
@@ -151,7 +152,7 @@ bool Pass::start_task(const QueueEntry& entry, std::uint32_t task) {
     return false;
   }
   if (limit == JobReason::none) limit = quotas_.after(entry, way->holding);
-  if (blocking_.stop_at(entry, reclaim_.firm(entry, limit))) return false;
+  if (stop_at_firm(entry, limit)) return false;
   if (is_deferred) {
     decisions_.set_reason(entry.job, JobReason::priority);
     blocking_.hold_back(entry);
@@ -163,6 +164,12 @@ bool Pass::start_task(const QueueEntry& entry, std::uint32_t task) {
     starts_.start(entry, task, std::move(way->holding));
   else
     starts_.preempt_for(entry, task, std::move(*way));
+  return true;
+}
+
+bool Pass::stop_at_firm(const QueueEntry& entry, JobReason limit) {
+  if (!blocking_.stop_at(entry, reclaim_.firm(entry, limit))) return false;
+  stops_.add(entry, limit);
   return true;
 }
 
@@ -199,7 +206,7 @@ JobReason Pass::limit_without_nodes(const QueueEntry& entry, Outcome outcome) {
 }
 
 void Pass::wait_for_nodes(const QueueEntry& entry, Outcome outcome) {
-  if (blocking_.stop_at(entry, reclaim_.firm(entry, limit_without_nodes(entry, outcome)))) return;
+  if (stop_at_firm(entry, limit_without_nodes(entry, outcome))) return;
   // A job that a magnetic reservation draws still has its turn outside.
   const bool has_slot = in_.limits.options.bf_allow_magnetic_slot && outcome == Outcome::busy;
   if (in_reservation(entry) && in_.job_of(entry).request->reservation.empty() && !has_slot) return;
