@@ -83,11 +83,16 @@ class Examination {
       const auto nodes = cluster_.nodes_of(out_.forecast ? out_.forecast->nodes : "");
       const std::string epilog = nodes ? nodes_in_epilog(in_, *nodes) : "";
       Obstacle& leaving =
-          epilog.empty() ? add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.")
-                         : add(JobReason::resources, "The job is waiting for other jobs to release their nodes.",
-                               epilog.substr(1));
+          status_.awaits_limit
+              ? add(JobReason::resources, "The job is waiting for preempted jobs that fill a group limit to end.")
+          : epilog.empty() ? add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.")
+                           : add(JobReason::resources, "The job is waiting for other jobs to release their nodes.",
+                                 epilog.substr(1));
       for (const Preempted& each : plan_.preempted)
         if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
+      if (status_.awaits_limit && leaving.job_count == 0)
+        name_running(leaving,
+                     [&](const auto& other) { return other.recovery && other.recovery->preempted_by == job_.id; });
       return std::move(out_);
     }
     if (!parts_.quotas.array_may_grow(job_))
