@@ -95,6 +95,14 @@ std::uint32_t Promoter::try_job(state::ClusterState& state, const acct::Policy& 
   wait = {.is_tested = true};
   if (!partition) return 0;
   const acct::Claimant claim = acct::holder(*books_, *job, settings_, partition);
+  Kind kind{{claim.assoc, claim.qos, claim.user, claim.time_limit, claim.overridden},
+            claim.tres,
+            {job->partition, job->reservation.str(), job->request->qos_list.str()}};
+  if (const auto known = refused_.find(kind); known != refused_.end()) {
+    wait = known->second;
+    return 0;
+  }
+  bool depends_on_nodes = false;
   acct::Running::Without others(running_);
   others.remove(id);
   for (const acct::Qos* qos :
@@ -106,9 +114,11 @@ std::uint32_t Promoter::try_job(state::ClusterState& state, const acct::Policy& 
       if (state.job(id)->qos == qos->id) return qos->id;
     } else {
       wait.scopes.push_back(breaches.front().scope);
+      depends_on_nodes = depends_on_nodes || acct::counts_nodes(breaches.front().reason);
     }
     if (breaches.empty() || acct::counts_minutes(breaches.front().reason)) wait.until = now + kPromotionRetryS;
   }
+  if (!wait.scopes.empty() && !wait.until && !depends_on_nodes) refused_.emplace(std::move(kind), wait);
   return 0;
 }
 
@@ -123,6 +133,7 @@ std::vector<sched::Promotion> Promoter::promote(state::ClusterState& state, Time
   for (auto& [turn, wait] : borrowers_)
     if ((wait.until && wait.until <= now) || std::ranges::any_of(wait.scopes, is_released)) wait = {};
   released_.clear();
+  refused_.clear();
 
   std::vector<sched::Promotion> promotions;
   std::optional<acct::Policy> policy;

@@ -3,8 +3,10 @@
 // They go before all pending jobs, so that an account does not start a new job within its quota while an older one
 // stays preemptible.
 #pragma once
+#include <array>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "acct/running.hpp"
 #include "sched/types/plan.hpp"
@@ -35,6 +37,8 @@ class Promoter {
     bool is_tested = false;
   };
   using Turn = std::pair<TimeS, JobId>;
+  /// The association, QOS, user, time limit, overridden limits, TRES, and then partition, reservation and QOS list.
+  using Kind = std::tuple<std::array<std::uint32_t, 5>, acct::TresCounts, std::array<std::string, 3>>;
 
   void forget();
   void follow_rules(const state::ClusterState& state);
@@ -52,6 +56,7 @@ class Promoter {
 
   acct::Running running_;
   std::map<Turn, Wait> borrowers_;
+  std::map<Kind, Wait> refused_;      // in this call; equal borrowers would be refused too
   std::set<std::uint64_t> released_;  // scopes, since the borrowers were last tested
 };
 
