@@ -22,6 +22,7 @@
 #include "cli/migrate.hpp"
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
+#include "cli/reports.hpp"
 #include "cli/rerun.hpp"
 #include "cli/simulate/command.hpp"
 #include "cli/site.hpp"
@@ -346,31 +347,6 @@ void observing_commands(CLI::App& app, int& status) {
   add(*federation, "status", "show the member clusters, and the jobs locked by unreachable ones")
       ->callback(page("/api/v1/federation", false));
   federation_commands(*federation, status);
-}
-
-void report_commands(CLI::App& app, int& status) {
-  static ObserveOptions options;
-  auto* parent = app.add_subcommand("report", "report on the cluster's goodput and the health of its nodes");
-  parent->require_subcommand(1);
-  const auto add = [&](const char* name, const char* what) {
-    auto* command = parent->add_subcommand(name, what);
-    command->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
-    command->add_flag("--json", options.json, "print JSON");
-    return command;
-  };
-  static unsigned days = 7;
-  static std::string until;
-  auto* goodput = add("goodput", "show the CPU and GPU hours that were useful, idle or lost, and the worst nodes and jobs");
-  goodput->add_option("--days", days, "length of the period (default: 7)")->type_name("N")->check(CLI::Range(1, 400));
-  goodput->add_option("--until", until, "its last day, in UTC, such as 2026-01-31 (default: today)")->type_name("DATE");
-  goodput->callback([&] {
-    if (until.find_first_not_of("0123456789-") != std::string::npos)
-      throw CLI::ValidationError("--until", "expected a date such as 2026-01-31");
-    status = report(print_report(options, "/api/goodput", false, fmt::format("days={}&until={}&", days, until)));
-  });
-  add("nodes", "list the nodes and GPUs that are suspect, quarantined, avoided or due for a check")->callback([&] {
-    status = report(print_report(options, "/api/node-health", false));
-  });
 }
 
 void audit_command(CLI::App& app, int& status) {

@@ -250,6 +250,7 @@ Result<state::Configure> Reconfiguration::command_for(const LoadedConfig& loaded
     log(Level::error, "ctld.cluster_renamed",
         {{"from", stored}, {"to", command.settings.cluster_name}, {"running_jobs", current->active.size()}});
   command.settings.digest = configuration_digest(command, current->format);
+  command.settings.records_recent_use = own.request_advice;
   command.keep_updates = keeps != Keeps::none;
   command.audit_limits = state::audit::Limits{own.audit_retention_s, own.audit_max_size_mib};
   if (keeps == Keeps::all) keep_changes_of_scontrol(command, *current);

@@ -6,6 +6,7 @@
 #include "http_api/attempts.hpp"
 #include "http_api/audit.hpp"
 #include "http_api/config_versions.hpp"
+#include "http_api/efficiency_report.hpp"
 #include "http_api/failover.hpp"
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
@@ -13,6 +14,7 @@
 #include "http_api/gpu_requests.hpp"
 #include "http_api/gpus.hpp"
 #include "http_api/history.hpp"
+#include "http_api/idle_report.hpp"
 #include "http_api/job_questions.hpp"
 #include "http_api/limits.hpp"
 #include "http_api/monitoring.hpp"
@@ -237,6 +239,8 @@ class Api::Routes {
         {"/api/gpus", view_nodes, history, Kind::list, gpus},
         {"/api/node-health", view_node_events, history, Kind::list, node_health},
         {"/api/goodput", view_usage, history, Kind::accounting, goodput},
+        {"/api/idle", view_usage, history, Kind::accounting, idle},
+        {"/api/efficiency", view_usage, history, Kind::accounting, efficiency},
         {"/api/reservations", view_reservations, present, Kind::query, nullptr, reservation_list},
         {"/api/qos", view_cluster, history, Kind::detail, qos},
         {"/api/licenses", view_cluster, present, Kind::detail, licenses},
@@ -381,6 +385,11 @@ class Api::Routes {
   static http::Response goodput(Routes& self, const Asked& asked) {
     UserNames names(self.controller_.users);
     return asked.answer(goodput_report(asked, names, io::now()));
+  }
+  static http::Response idle(Routes&, const Asked& asked) { return asked.answer(idle_report(asked, io::now())); }
+  static http::Response efficiency(Routes& self, const Asked& asked) {
+    AccountingReader reader(self.accounting_, asked);
+    return asked.answer(efficiency_report(reader, self.controller_.users, asked));
   }
   static http::Response accounts(Routes&, const Asked& asked) {
     const auto unlisted = asked.number("unlisted", 0, 0, 1);

@@ -261,6 +261,7 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s, parse_long_time_s>}, {}, cluster},
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}, cluster},
       {{.name = "ShardPlacement", .custom = shard_placement}, {}, cluster},
+      {{.name = "RequestAdvice", .field = &C::request_advice}, {}, cluster},
       {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}, cluster_list},
       {{.name = "RetryMax", .custom = retry_rule<parse_retry_maximum, &RetryRules::maxima>}, {}, cluster_list},
       {{.name = "RetryKeepNodesTime", .custom = keep_nodes_time}, {}, cluster},

@@ -8,6 +8,8 @@
 #include "codec/archive.hpp"
 #include "codec/dump.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/idle_history.hpp"
+#include "state/accounting/recent_use.hpp"
 #include "state/format.hpp"
 #include "state/jobs/job_indexes.hpp"
 #include "state/jobs/job_purge.hpp"
@@ -274,6 +276,9 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("orphaned_usage", s.orphaned_usage, codec::since(model::kSafeDefaults));
   ar("barred_users", s.barred_users, codec::since(model::kSafeDefaults));
   ar("configuration", s.configuration, codec::since(model::kSafeDefaults));
+  code_shared(ar, "idle_history", s.idle_history, model::kSafeDefaults);
+  const auto recent_user = [](const RecentUse& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
+  ar("recent_use", Table<RecentUse>{s.recent_use, recent_user}, codec::since(model::kSafeDefaults));
   code_shared(ar, "budgets", s.budgets, model::kSafeDefaults);
 }
 

@@ -14,6 +14,7 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/recent_use.hpp"
 #include "translate/sibling_messages.hpp"
 
 namespace flurm::ctld {
@@ -108,6 +109,9 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     if (!warning) checked = fail(warning.error());
     if (warning && !warning->empty()) words += (words.empty() ? "" : "\n") + *warning;
   }
+  if (checked && kind == Submission::batch && !is_trial && het_offset == kNoVal32 && !desc.crontab_entry)
+    if (const std::string advice = state::request_advice(*snapshot, *checked, io::now()); !advice.empty())
+      words += (words.empty() ? "" : "\n") + advice;
   if (checked && *buffer && !is_trial) {
     checked->buffer = std::move(*buffer);
     auto processing = process_buffer(c, *checked);

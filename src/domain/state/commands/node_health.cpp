@@ -1,4 +1,5 @@
 // state/commands/node_health.cpp — see state/nodes/node_health.hpp; and the command ActOnNodes.
+#include "state/accounting/recent_use.hpp"
 #include "state/nodes/node_health.hpp"
 
 #include <algorithm>
@@ -315,6 +316,7 @@ void account_run(ClusterState& state, JobId id, Outcome outcome) {
   const auto job = state.jobs.get(id.v);
   const Node* checked = checked_node(state, *job);
   if (!checked && state.follows(Rule::counts_recoveries)) count_one(state.totals.runs, std::to_underlying(outcome));
+  if (!checked) note_recent_use(state, *job);
   if (!checked) return state.goodput.add_run(*job, outcome, weigh_run(state, *job, outcome));
   state.goodput.add_check(*job);
   end_check(state, checked->id, *job, outcome);
