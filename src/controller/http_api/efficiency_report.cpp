@@ -36,7 +36,7 @@ class EndedRuns {
       const Result<std::size_t> added = add_period(begin, end, sums);
       if (!added && length_s == kShortestS) return fail(added.error());
       // After a quiet time, a long period can hold too many jobs for one response.
-      length_s = !added          ? kShortestS
+      length_s = !added           ? kShortestS
                  : *added < kFew  ? std::min(4 * length_s, kLongestS)
                  : *added > kMany ? std::max(length_s / 4, kShortestS)
                                   : length_s;
@@ -114,10 +114,9 @@ void add_efficiency_table(Report& report, const char* key, const char* title,
   Json list = Json::list();
   for (const auto& [name, sums] : rows) {
     list.add(efficiency_json(name, sums));
-    report.text +=
-        fmt::format("  {:<14}{:>7}{}{}{}{}\n", name.empty() ? "(none)" : printable(name), sums.runs,
-                    use_cells(sums.cpus), use_cells(sums.memory_gib), use_cells(sums.time),
-                    has_gpus ? use_cells(sums.gpus) : "");
+    report.text += fmt::format("  {:<14}{:>7}{}{}{}{}\n", name.empty() ? "(none)" : printable(name), sums.runs,
+                               use_cells(sums.cpus), use_cells(sums.memory_gib), use_cells(sums.time),
+                               has_gpus ? use_cells(sums.gpus) : "");
   }
   report.json.set(key, list);
 }

@@ -99,7 +99,7 @@ std::string idle_totals_text(const OccupiedTime& time) {
 /// The average counts of one resource, over the recorded part of each hour.
 class IdleHoursTable {
  public:
-  explicit IdleHoursTable(std::uint64_t ResourceTime::* resource) : resource_(resource) {}
+  explicit IdleHoursTable(std::uint64_t ResourceTime::*resource) : resource_(resource) {}
 
   std::string text(std::string_view title, std::span<const IdleRow> rows, const OccupiedTime& present) const {
     std::string text = fmt::format("\n{:<18}", title);
@@ -124,7 +124,7 @@ class IdleHoursTable {
     return text + (row.unrecorded_s == 0 ? "\n" : fmt::format("  {} not recorded\n", span_text(row.unrecorded_s)));
   }
 
-  std::uint64_t ResourceTime::* resource_;
+  std::uint64_t ResourceTime::*resource_;
 };
 
 std::string idle_summary(const IdleHistory& history, ReportPeriod period, const IdleRow& total) {
@@ -145,8 +145,9 @@ std::string idle_summary(const IdleHistory& history, ReportPeriod period, const 
 Result<Report> idle_report(const Asked& asked, TimeS now) {
   const State& state = *asked.state;
   if (!asked.viewer.may(Action::view_usage))
-    return fail(Errc::access_denied,
-                "only operators can view idle time (PrivateData=usage, or the accounting daemon has not responded yet)");
+    return fail(
+        Errc::access_denied,
+        "only operators can view idle time (PrivateData=usage, or the accounting daemon has not responded yet)");
   FLURM_TRY_VOID(check_parameters(asked, "since, until, days, format"));
   FLURM_TRY(const ReportPeriod period, report_period(asked, now, 1));
   const auto history = state.idle_history ? state.idle_history : std::make_shared<const IdleHistory>();

@@ -18,6 +18,7 @@ SLEEP = ("--wrap", "sleep 600")
 REFUSED_HERE = {"/api/jobs/{job}/usage": 409, "/api/jobs/{job}/output": 409, "/api/history": 409,
                 "/api/history/{job}": 409, "/api/history/{job}/output": 409, "/api/history/{job}/script": 409,
                 "/api/jobs/{job}/rerun": 409, "/api/jobs/{job}/retry-options": 400, "/api/wait": 400,
+                "/api/efficiency": 409,
                 "/api/nodes/{node}/drain": 400, "/api/nodes/{node}/resume": 409, "/api/nodes/{node}/check": 409,
                 "/api/nodes/{node}/drain-gpus": 400, "/api/nodes/{node}/resume-gpus": 400,
                 "/api/resume-session": 400, "/api/sign-in/links": 403, "/api/sign-in": 403, "/api/sign-out/user": 403}

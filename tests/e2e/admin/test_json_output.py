@@ -25,6 +25,8 @@ COMMANDS = {
     "scheduler status": [""],
     "federation status": [""],
     "report goodput": [""],
+    "report idle": [""],
+    "report efficiency": [""],
     "report nodes": [""],
     "audit": ["", "--node n2", "--user root"],
     "config plan": ["", "changed.conf"],

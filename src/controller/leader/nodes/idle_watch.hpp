@@ -6,7 +6,8 @@
 
 namespace flurm::ctld {
 
-/// Samples that are not in the log when it stops leading are lost, and their time shows as unrecorded. Loop thread only.
+/// Samples that are not in the log when it stops leading are lost, and their time shows as unrecorded. Loop thread
+/// only.
 class IdleWatch {
  public:
   explicit IdleWatch(ControllerContext& context);

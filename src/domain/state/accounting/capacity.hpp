@@ -15,7 +15,8 @@ inline bool counts_as_capacity(const model::Node& node) {
 class CapacityReader {
  public:
   ResourceTime each_second(const model::Node& node) {
-    if (!gres_ || *gres_ != node.config.gres) gpus_ = model::gres_count(model::parse_node_gres(node.config.gres), "gpu");
+    if (!gres_ || *gres_ != node.config.gres)
+      gpus_ = model::gres_count(model::parse_node_gres(node.config.gres), "gpu");
     gres_ = &node.config.gres;
     return {model::cpus_for_jobs(node.config), gpus_};
   }

@@ -18,7 +18,9 @@ inline constexpr std::uint64_t kTellingRunS = 60;
 constexpr std::uint64_t advised_minutes(std::uint64_t seconds) { return seconds * 5 / 4 / 60 + 2; }
 constexpr std::uint64_t advised_mib(std::uint64_t mib) { return std::max<std::uint64_t>(mib * 5 / 4, 100); }
 /// Of CPUs or GPUs, of which `used / per_unit` were busy.
-constexpr std::uint64_t advised_count(std::uint64_t used, std::uint64_t per_unit) { return used * 5 / 4 / per_unit + 1; }
+constexpr std::uint64_t advised_count(std::uint64_t used, std::uint64_t per_unit) {
+  return used * 5 / 4 / per_unit + 1;
+}
 
 /// What a run that has ended had, and what it used. A use of 0 was not measured.
 struct RunUse {
@@ -35,8 +37,8 @@ struct RunUse {
 enum class RunEnd : std::uint8_t {
   success,
   out_of_memory,  ///< also if the job went on after a step had failed, which may have lacked memory
-  unfinished,  ///< it reached its time limit, or it is one of several runs that may have shared the work
-  other,       ///< such as a failure or a cancellation
+  unfinished,     ///< it reached its time limit, or it is one of several runs that may have shared the work
+  other,          ///< such as a failure or a cancellation
 };
 RunEnd end_of_run(const model::Job& job);
 

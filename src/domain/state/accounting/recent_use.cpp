@@ -20,7 +20,9 @@ std::int64_t weeks_between(TimeS earlier, TimeS later) {
   return later.v / kWeekS - earlier.v / kWeekS;
 }
 
-bool has_own_name(const model::JobRequest& request) { return request.batch && !is_default_job_name(request.name.str()); }
+bool has_own_name(const model::JobRequest& request) {
+  return request.batch && !is_default_job_name(request.name.str());
+}
 
 /// A job that has another size needs other times and memory, so it counts as another job.
 std::uint32_t name_and_size_checksum(const model::JobRequest& request) {
