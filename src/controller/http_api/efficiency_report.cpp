@@ -63,8 +63,9 @@ class EndedRuns {
   }
 
   void add_record(const wire::JobRec& record, Efficiency& sums) {
-    const model::Job job = job_of_record(*asked_.state, names_, record);
+    model::Job job = job_of_record(*asked_.state, names_, record);
     if (!job.allocation) return;
+    if (!state::measures_memory(asked_.config->job_acct_gather_type)) job.used.node_memory_bytes = 0;
     std::uint64_t tasks = 1;
     for (const wire::StepRec& step : record.steps) tasks = std::max<std::uint64_t>(tasks, step.ntasks);
     sums.add(job, state::end_of_run(job), tasks);
@@ -158,7 +159,7 @@ void add_efficiency_notes(Report& report, const EfficiencySums& total, const con
   note_unmeasured(total.cpus, "CPUs");
   note_unmeasured(total.memory_gib, "memory");
   note_unmeasured(total.gpus, "GPUs");
-  note(total.runs != 0 && config.job_acct_gather_type == "jobacct_gather/none",
+  note(total.runs != 0 && !state::measures_memory(config.job_acct_gather_type),
        "Set JobAcctGatherType in slurm.conf to measure what jobs use.");
   report.json.set("notes", notes);
 }

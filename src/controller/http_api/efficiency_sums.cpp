@@ -69,14 +69,16 @@ SmallerRequest Efficiency::smaller_request(const Kind& kind, const Runs& runs) {
   };
   const std::uint64_t per_task = (runs.peak.cpus_for(kind.cpus).value_or(kind.cpus) + runs.tasks - 1) / runs.tasks;
   const std::uint64_t cpus = per_task * runs.tasks;
-  const bool has_fewer_cpus = cpus * 2 <= kind.cpus;
+  // At worst, all CPU time was used in a burst, which fewer CPUs prolong.
+  const std::uint64_t extra_s = runs.most_cpu_s / cpus;
+  const bool has_fewer_cpus =
+      cpus * 2 <= kind.cpus && (runs.limit_s == 0 || runs.peak.seconds.of_successes + extra_s < runs.limit_s);
 
   // Memory for each CPU would shrink with the CPUs.
   const auto mib = runs.peak.mib_for(runs.node_mib);
   if (mib || (has_fewer_cpus && runs.has_memory_per_cpu && runs.node_mib != 0))
     advise(fmt::format("{} MiB", runs.node_mib), state::memory_option(mib.value_or(runs.node_mib)));
-  // At worst, all CPU time was used in a burst, which the fewer CPUs prolong.
-  if (const auto minutes = runs.peak.minutes_for(runs.limit_s, has_fewer_cpus ? runs.most_cpu_s / cpus : 0))
+  if (const auto minutes = runs.peak.minutes_for(runs.limit_s, has_fewer_cpus ? extra_s : 0))
     advise(runs.limit_s == 0 ? "no time limit" : span_text(static_cast<std::int64_t>(runs.limit_s)),
            state::time_option(*minutes));
   if (has_fewer_cpus)

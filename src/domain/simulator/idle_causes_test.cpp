@@ -58,7 +58,7 @@ struct IdleCauses : testing::Test {
 
   model::NodeId id(const char* name) const { return cluster.state().node(name)->id; }
 
-  Counts counts(std::uint64_t state::ResourceTime::* resource) const {
+  Counts counts(std::uint64_t state::ResourceTime::*resource) const {
     const state::OccupiedTime all = ctld::occupancy_of(cluster.state(), cluster.state().now);
     Counts found;
     for (std::size_t i = 0; i < all.parts.size(); ++i)
@@ -104,7 +104,7 @@ TEST_F(IdleCauses, demand_explains_only_its_partitions) {
 }
 
 TEST_F(IdleCauses, limits_of_arrays_licenses_and_partitions) {
-  submit(1, [](auto& desc) { desc.array_inx = "1-3%1"; });
+  submit(1, [](auto& desc) { desc.array_inx = "11-13%1"; });
   for (int i = 0; i < 2; ++i) submit(3, [](auto& desc) { desc.licenses = "tool"; });
   submit(4, [](auto& desc) { desc.time_limit = 601; });
   EXPECT_EQ(cpus(), (Counts{{allocated, 4}, {limits, 9}, {no_demand, 11}}));
@@ -112,7 +112,7 @@ TEST_F(IdleCauses, limits_of_arrays_licenses_and_partitions) {
 
 TEST_F(IdleCauses, an_empty_budget_is_a_limit_on_the_requested_type_of_gpu) {
   for (std::uint32_t job = 1; job <= 3; ++job) {
-    submit(1, with_gpus("gres/gpu:a100:1"), false);
+    submit(1, with_gpus("gres:gpu:a100:1"), false);
     const std::uint32_t reason = acct::limit_reason(acct::TresLimit::assoc_grp_mins, acct::tres_billing, "billing");
     cluster.run(state::Schedule{.waits = {{.job = JobId{job}, .reason = static_cast<model::JobReason>(reason)}}});
   }
@@ -173,10 +173,10 @@ TEST_F(IdleCauses, cpus_without_memory_do_not_fit) {
 }
 
 TEST_F(IdleCauses, the_wrong_type_of_gpu_does_not_fit) {
-  submit(1, with_gpus("gres/gpu:a100:2"));
-  submit(1, with_gpus("gres/gpu:a100:1"));
+  submit(1, with_gpus("gres:gpu:a100:2"));
+  submit(1, with_gpus("gres:gpu:a100:1"));
   EXPECT_EQ(gpus(), (Counts{{allocated, 2}, {no_fit, 1}, {no_demand, 1}}));
-  submit(1, with_gpus("gres/gpu:a100:2"));
+  submit(1, with_gpus("gres:gpu:a100:2"));
   EXPECT_EQ(gpus(), (Counts{{allocated, 2}, {no_fit, 2}}));
 }
 

@@ -110,7 +110,9 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     if (warning && !warning->empty()) words += (words.empty() ? "" : "\n") + *warning;
   }
   if (checked && kind == Submission::batch && !is_trial && het_offset == kNoVal32 && !desc.crontab_entry)
-    if (const std::string advice = state::request_advice(*snapshot, *checked, io::now()); !advice.empty())
+    if (const std::string advice =
+            state::request_advice(*snapshot, *checked, c.config->job_acct_gather_type, io::now());
+        !advice.empty())
       words += (words.empty() ? "" : "\n") + advice;
   if (checked && *buffer && !is_trial) {
     checked->buffer = std::move(*buffer);

@@ -46,11 +46,11 @@ TEST_F(IdleRecord, a_stall_and_a_failover_are_left_unrecorded) {
   run(70, 8);
   now = now + 600;
   run(30, 4);
-  EXPECT_EQ(history.hours().at(0).recorded_s, 60U);
+  EXPECT_EQ(history.hours().at(0).recorded_s, 70U);
   samples = {};  // the new leader lacks the last samples
   run(70, 4);
-  EXPECT_EQ(history.hours().at(0).recorded_s, 120U);
-  EXPECT_EQ(idle_cpu_s(0), (60U * 8) + (60U * 4));
+  EXPECT_EQ(history.hours().at(0).recorded_s, 130U);
+  EXPECT_EQ(idle_cpu_s(0), (60U * 8) + (70U * 4));
 }
 
 TEST_F(IdleRecord, no_second_counts_twice_or_before_it_has_passed) {

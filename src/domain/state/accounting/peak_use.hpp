@@ -14,6 +14,9 @@ namespace flurm::state {
 /// A shorter run has too few samples to tell how much memory and CPU time it needs.
 inline constexpr std::uint64_t kTellingRunS = 60;
 
+/// Without a JobAcctGatherType, only the largest process of a task is known, which can be far less than the task.
+constexpr bool measures_memory(std::string_view gather_type) { return gather_type != "jobacct_gather/none"; }
+
 /// The requests for a measured use, with a quarter to spare.
 constexpr std::uint64_t advised_minutes(std::uint64_t seconds) { return seconds * 5 / 4 / 60 + 2; }
 constexpr std::uint64_t advised_mib(std::uint64_t mib) { return std::max<std::uint64_t>(mib * 5 / 4, 100); }

@@ -94,7 +94,7 @@ void note_recent_use(ClusterState& state, const model::Job& job) {
   state.recent_use.set(request.user_id, std::move(user));
 }
 
-std::string request_advice(const ClusterState& state, const SubmitJob& job, TimeS now) {
+std::string request_advice(const ClusterState& state, const SubmitJob& job, std::string_view gather_type, TimeS now) {
   const model::JobRequest& request = job.request;
   const RecentUse* user = state.recent_use.find(request.user_id);
   if (!user || !has_own_name(request)) return "";
@@ -106,7 +106,7 @@ std::string request_advice(const ClusterState& state, const SubmitJob& job, Time
   const model::Partition* partition = state.partition(job.partitions.substr(0, job.partitions.find(',')));
   const model::Amounts asked =
       model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
-  const auto mib = use.telling_successes < kAdviceRunsMin
+  const auto mib = use.telling_successes < kAdviceRunsMin || !measures_memory(gather_type)
                        ? std::nullopt
                        : use.mib_for(asked.memory_mib / std::max<std::uint64_t>(asked.nodes, 1));
   const auto minutes = use.minutes_for(std::uint64_t{finite_minutes(job.time_limit, partition).value_or(0)} * 60);

@@ -32,8 +32,8 @@ struct RecentUse {
 void note_recent_use(ClusterState& state, const model::Job& job);
 
 /// One line if the job's recent runs all used under half of their memory or time, and it requests as much again.
-/// Otherwise empty. It costs one lookup.
-std::string request_advice(const ClusterState& state, const SubmitJob& job, TimeS now);
+/// Otherwise empty. It costs one lookup. `gather_type`: JobAcctGatherType.
+std::string request_advice(const ClusterState& state, const SubmitJob& job, std::string_view gather_type, TimeS now);
 
 void fields(codec::Archive& ar, RecentUse::Runs& runs);
 void fields(codec::Archive& ar, RecentUse& use);

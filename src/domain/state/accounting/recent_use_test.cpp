@@ -13,6 +13,8 @@ struct RequestAdvice : testing::Test, test::World {
   static constexpr const char* kBoth =
       "3 recent runs of this job used at most 200 MiB per node and 10 min; consider --mem=300M --time=00:14:00";
 
+  std::string gather_type = "jobacct_gather/linux";
+
   RequestAdvice() { state.settings.records_recent_use = true; }
 
   SubmitJob request(const std::string& name = "train", std::uint32_t minutes = 120, std::uint64_t mib = 1000) {
@@ -38,7 +40,7 @@ struct RequestAdvice : testing::Test, test::World {
       clean(id);
     }
   }
-  std::string advice(const SubmitJob& submit) const { return request_advice(state, submit, now); }
+  std::string advice(const SubmitJob& submit) const { return request_advice(state, submit, gather_type, now); }
 };
 
 TEST_F(RequestAdvice, needs_three_runs_of_the_same_user_name_and_size) {
@@ -75,6 +77,9 @@ TEST_F(RequestAdvice, memory_needs_long_runs_and_measurements) {
   runs(3, request("unmeasured"), 600, 0);
   EXPECT_TRUE(advice(request("short")).ends_with("1 min; consider --time=00:02:00"));
   EXPECT_TRUE(advice(request("unmeasured")).ends_with("consider --time=00:14:00"));
+  runs(3, request());
+  gather_type = "jobacct_gather/none";
+  EXPECT_TRUE(advice(request()).ends_with("consider --time=00:14:00"));
 }
 
 TEST_F(RequestAdvice, failed_and_cancelled_runs_are_no_evidence) {
