@@ -168,6 +168,7 @@ withPage('all views fit a telephone, dark and light', {viewport: {width: 360, he
 
 // This cluster has no past, so a day of hours is added to its response.
 withPage('idle time is drawn by cause, with the time that nobody recorded', {}, async (page, see) => {
+  run('scancel', '--me');
   const job = submit('-H', '-n3', '--wrap', 'true'), row = name => page.locator('tr', {hasText: name}).locator('td');
   await show(page, 'idle');
   await row('Holds').last().getByText('3').waitFor();
@@ -185,16 +186,16 @@ withPage('idle time is drawn by cause, with the time that nobody recorded', {}, 
   await page.route('**/api/idle*', async route => {
     const json = await (await route.fetch()).json(), first = 1800000000;
     json.hours = Array.from({length: 24}, (_, hour) => part(first + 3600 * hour, 1, causes(hour), hour === 17 ? 0.5 : 1));
-    await route.fulfill({json: {...json, total: part(first, 24, causes(7))}});
+    await route.fulfill({json: {...json, summary: 'A generated day.', total: part(first, 24, causes(7))}});
   });
   await page.reload();
   await see('64 reservations');
   for (const width of [1280, 400]) {
     await page.setViewportSize({width, height: width > 400 ? 900 : 1400});
     await page.reload();
-    const plot = page.getByRole('img', {name: /^Idle CPUs since .* at most 392$/}), {width: length, height} = await plot.boundingBox();
+    const plot = page.getByRole('img', {name: /^Idle CPUs since .* at most 320$/}), {width: length, height} = await plot.boundingBox();
     await page.getByRole('img', {name: /^Idle GPUs/}).locator('canvas').first().waitFor();
-    await plot.hover({position: {x: 78 + (length - 83) * 17.4 / 24, y: height / 2}});
+    await plot.hover({position: {x: 74 + (length - 79) * 17.6 / 24, y: height / 2}});
     await see('256 not recorded');
     assert.deepEqual(await damagedWords(page, 'main td'), []);
     assert.ok(await page.evaluate(() => [...document.querySelectorAll('main, section')].every(each => each.scrollWidth <= each.clientWidth)));

@@ -1,4 +1,4 @@
-"""`flurm report idle`, `flurm report efficiency` and RequestAdvice. The runs last a minute, as advice on memory needs."""
+"""`flurm report idle`, `flurm report efficiency` and RequestAdvice. Advice on memory needs runs of a minute."""
 
 import time
 import unittest
@@ -87,22 +87,26 @@ class Measured(unittest.TestCase):
         self.assertEqual(set(advice), {"train", ODD})
         self.assertRegex(advice["train"], r"^--mem=100M --time=00:0\d:00 --ntasks=1 --cpus-per-task=1$")
         self.assertEqual(self.c.try_run("sbatch", "--test-only", *advice["train"].split(), "--wrap=true").returncode, 0)
-        self.assertIn("bin, odd?[2J: 1 run with 1 h\n    --time=00:02:00\n", self.c.run("flurm", "report", "efficiency"))
+        text = self.c.run("flurm", "report", "efficiency")
+        self.assertIn("bin, odd?[2J: 1 run with 1 h\n    --time=00:02:00\n", text)
 
     def test_filters_and_bad_input(self):
         c = self.c
         for words, runs in ((["--user", BOB], 1), (["--account=LAB"], 5), (["--account=root"], 0),
                             (["--until", str(int(time.time()) - 3600)], 0), (["--days=366"], 5)):
             self.assertEqual(report(c, "efficiency", *words)["total"]["runs"], runs, words)
-        for words, text in (("efficiency --user=nosuch", "unknown user"), ("efficiency --account=a;b", "invalid account"),
+        for words, text in (("efficiency --user=nosuch", "unknown user"),
+                            ("efficiency --account=a;b", "invalid account"),
                             ("efficiency --since=2001-01-01", "at most 366 days"), ("idle --days=0", "1 to 366"),
-                            ("idle --since=yesterday", "not a valid time"), ("idle --since=2099-01-01", "after its end"),
+                            ("idle --since=yesterday", "not a valid time"),
+                            ("idle --since=2099-01-01", "after its end"),
                             ("idle --days=1 --since=2020-01-01", "only one of")):
             self.assertIn(text, c.refused("flurm", "report", *words.split()))
 
     def test_request_advice(self):
-        self.assertRegex(self.hint("-Jtrain", *LARGE), r"^sbatch: 3 recent runs of this job used at most \d+ MiB per node "
-                                                       r"and \d min; consider --mem=100M --time=00:0\d:00\n$")
+        self.assertRegex(self.hint("-Jtrain", *LARGE),
+                         r"^sbatch: 3 recent runs of this job used at most \d+ MiB per node "
+                         r"and \d min; consider --mem=100M --time=00:0\d:00\n$")
         self.assertEqual(self.hint("-Jtrain", "-c4", "--mem=100", "-t3"), "")
         self.assertEqual(self.hint("-Jtrain", *LARGE, user=BOB), "")
         self.assertEqual(self.hint("-Jcrash", *LARGE), "")

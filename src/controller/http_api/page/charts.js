@@ -13,7 +13,7 @@ export function destroyCharts() {
 }
 
 // series: {name, color, value(point), dashed}. `shown` formats a value. Points have a `time`.
-// `stacked`: each value holds until the next point, and lies on top of those of the series before it.
+// `stacked`: each value holds until the next point, and lies on top of those of the series before it. The last point is the end.
 export function timeChart(title, series, shown, {stacked = false} = {}) {
   const legend = el('p', {class: 'legend'}), plot = el('div', {class: 'plot', role: 'img'});
   const element = el('section', {class: 'chart', hidden: ''}, el('h2', {}, title), legend, plot);
@@ -25,11 +25,14 @@ export function timeChart(title, series, shown, {stacked = false} = {}) {
   // dygraphs puts the last series at the bottom.
   const inOrder = items => (stacked ? items.toReversed() : items);
 
-  function describe(row = rows.findLast(each => each[1] != null) ?? rows.at(-1)) {
+  function describe(row = stacked ? rows.at(-2) : rows.findLast(each => each[1] != null) ?? rows.at(-1)) {
     fill(legend, series.map((each, i) => row[i + 1] != null &&
       entry(each, `${shown(row[i + 1])} ${each.name}`)),
     el('span', {class: 'faint'}, moment(row[0] / 1000 - zone.offset)));
   }
+
+  // dygraphs reports the nearest point, which in the second half of a step is that of the next one.
+  if (stacked) plot.onmousemove = event => graph && describe(rows.findLast(row => row[0] <= graph.toDataXCoord(graph.eventToDomCoords(event)[0])));
 
   async function draw(points) {
     element.hidden = !points?.some(point => series[0].value(point) != null);
