@@ -27,7 +27,7 @@ Obstacle budget_obstacle(const View& view, const budget::Quote& quote, std::stri
   found.until = present.covers_at(quote.price);
   found.is_permanent = !found.until;
   found.detail += found.until ? fmt::format(" It is renewed on {}.", budget::date_text(found.until))
-                            : " No renewal will be enough for it.";
+                              : " No renewal will be enough for it.";
   return found;
 }
 
