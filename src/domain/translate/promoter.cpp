@@ -40,7 +40,7 @@ std::vector<acct::Breach> new_breaches(const acct::Policy& policy, acct::Claiman
 }  // namespace
 
 bool may_have_borrowers(const state::ClusterState& state) {
-  return acct::preempts_by_qos(state.settings) && !state.active.empty() && state.follows(state::Rule::names_causes);
+  return acct::preempts_by_qos(state.settings) && !state.active.empty() && state.follows(state::Rule::lends_quotas);
 }
 
 state::PromoteJobs promotion_command(const std::vector<sched::Promotion>& promotions) {

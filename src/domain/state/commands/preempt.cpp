@@ -59,7 +59,7 @@ bool holds(const ClusterState& state, const PreemptJobs::Pair& pair) {
     return false;
   const model::PreemptRule& rule = state.settings.preempt;
   // A job with a list has the QOS of its last run, but waits in all of them.
-  const auto choices = state.follows(Rule::names_causes) ? acct::in_each_qos(*state.books, *preemptor) : std::vector<Job>();
+  const auto choices = state.follows(Rule::lends_quotas) ? acct::in_each_qos(*state.books, *preemptor) : std::vector<Job>();
   return std::ranges::all_of(components_of(state, pair.job), [&](JobId id) {
     const Job& job = *state.job(id);
     const model::Partition* partition = state.partition(job.partition);
