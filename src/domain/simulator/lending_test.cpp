@@ -337,7 +337,7 @@ class QuotaWatch {
 
 TEST_F(Lending, no_job_within_its_quota_is_preempted_and_each_lab_gets_its_quota_back_within_the_grace_time) {
   std::size_t reclaims = 0, reclaims_at_limit = 0, promoted = 0, overtaken = 0;
-  const std::uint64_t first = test::number_in("FLURM_SEED", 1), count = test::number_in("FLURM_SEEDS", 12);
+  const std::uint64_t first = test::number_in("FLURM_SEED", 1), count = test::number_in("FLURM_SEEDS", 16);
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("FLURM_SEED={}", seed));
     test::Dice dice(seed);

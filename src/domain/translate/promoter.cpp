@@ -146,11 +146,11 @@ std::vector<sched::Promotion> Promoter::promote(state::ClusterState& state, Time
     }
     running_.update(books_, state.active, settings_, [&](std::string_view name) { return state.partition(name); });
     const JobId id = turn.second;
-    if (const std::uint32_t qos = try_job(state, *policy, id, wait, now); qos != 0) {
+    if (const std::uint32_t qos = try_job(state, *policy, id, wait, now); qos != 0)
       promotions.push_back({id, state.job(id)->restart_count, qos});
-      wait = {};  // The promotion may never be committed.
-    }
   }
+  // A promoted job may end before the next call, which must then see that it has left its new QOS.
+  if (!promotions.empty()) follow_jobs(state);
   return promotions;
 }
 
