@@ -40,7 +40,7 @@ std::vector<acct::Breach> new_breaches(const acct::Policy& policy, acct::Claiman
 }  // namespace
 
 bool may_have_borrowers(const state::ClusterState& state) {
-  return acct::preempts_by_qos(state.settings) && !state.active.empty() && state.follows(state::Rule::names_causes);
+  return acct::preempts_by_qos(state.settings) && !state.active.empty() && state.follows(state::Rule::lends_quotas);
 }
 
 state::PromoteJobs promotion_command(const std::vector<sched::Promotion>& promotions) {
@@ -146,11 +146,11 @@ std::vector<sched::Promotion> Promoter::promote(state::ClusterState& state, Time
     }
     running_.update(books_, state.active, settings_, [&](std::string_view name) { return state.partition(name); });
     const JobId id = turn.second;
-    if (const std::uint32_t qos = try_job(state, *policy, id, wait, now); qos != 0) {
+    if (const std::uint32_t qos = try_job(state, *policy, id, wait, now); qos != 0)
       promotions.push_back({id, state.job(id)->restart_count, qos});
-      wait = {};  // The promotion may never be committed.
-    }
   }
+  // A promoted job may end before the next call, which must then see that it has left its new QOS.
+  if (!promotions.empty()) follow_jobs(state);
   return promotions;
 }
 
