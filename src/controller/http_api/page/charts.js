@@ -51,7 +51,7 @@ export function timeChart(title, series, shown, {stacked = false} = {}) {
       series: Object.fromEntries(series.map(each => [each.name, each.dashed ? {strokePattern: [5, 4], strokeWidth: 1} : {fillGraph: true}])),
       valueRange: [0, 1.1 * most], interactionModel: {}, labelsUTC: true,
       gridLineColor: color('line'), gridLineWidth: 1, axisLineColor: color('line'), axisLabelFontSize: 11, connectSeparatedPoints: true,
-      axes: {x: {drawGrid: false, pixelsPerLabel: 80}, y: {axisLabelFormatter: value => tick(value), labelsKMG2: shown === memory, axisLabelWidth: 68}},
+      axes: {x: {drawGrid: false, pixelsPerLabel: stacked ? 50 : 80}, y: {axisLabelFormatter: value => tick(value), labelsKMG2: shown === memory, axisLabelWidth: 68}},
       highlightCallback: (event, time, hovered, row) => describe(rows[row]), unhighlightCallback: () => describe(),
       ...stacked && {stackedGraph: true, stepPlot: true, fillAlpha: 1, strokeWidth: 0, highlightCircleSize: 0},
     };

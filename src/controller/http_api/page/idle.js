@@ -33,7 +33,7 @@ function totals({summary, total, now}) {
   const present = part => (resources.gpu_hours ? `${count(part.cpus)} / ${count(part.gpus)}` : count(part.cpus));
   const row = (name, of) => [name, ...hourCells(of(total), total.capacity, resources), present(of(now))];
   const part = (name, color) => el('span', {class: 'cause'}, el('span', {style: {color: `var(--${color})`}}, '■ '), name);
-  return el('div', {class: 'wrapped'}, section('All hours', note(summary),
+  return el('div', {class: 'wrapped causes'}, section('All hours', note(summary),
     table(['', ...Object.values(resources), resources.gpu_hours ? 'CPUs / GPUs now' : 'CPUs now'], [
       row(el('b', {}, 'Allocated'), all => all.allocated),
       row(el('b', {}, 'Idle'), all => all.idle),
