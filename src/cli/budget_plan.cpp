@@ -84,7 +84,7 @@ class BudgetPlanner {
     if (!change.fields.empty()) plan_.changes.push_back(std::move(change));
   }
 
-  void send(std::string BudgetPlan::Batch::*part, const Terms& terms) {
+  void send(std::string BudgetPlan::Batch::* part, const Terms& terms) {
     constexpr std::size_t kBatchBytesMax = 500'000;  // A request has 1 MiB, and JSON can double the size.
     const std::string lines = workload::budget_lines(terms);
     auto& batches = plan_.batches;

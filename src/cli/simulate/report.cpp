@@ -78,7 +78,7 @@ Section changes_section(const std::vector<simulator::SettingChange>& changes) {
   return out;
 }
 
-std::string range_text(const simulator::Trials& trials, double Waits::*figure) {
+std::string range_text(const simulator::Trials& trials, double Waits::* figure) {
   const std::string least = duration_text(trials.least(figure)), most = duration_text(trials.most(figure));
   return least == most ? least : least + " to " + most;
 }
@@ -185,7 +185,7 @@ Section groups_section(std::string title, std::string_view by, const std::vector
                         by == "partition" ? "CPU utilization" : "share of CPUs", "not run"}}};
   if (shows_gpus) out.rows[0].insert(out.rows[0].end() - 1, by == "partition" ? "GPU utilization" : "share of GPUs");
   for (const Group& group : std::span(groups).first(std::min(groups.size(), rows_max))) {
-    const auto waits = [&](Format format, double Waits::*figure) {
+    const auto waits = [&](Format format, double Waits::* figure) {
       return group.jobs == 0 ? "-" : transition(group.waits, format, figure);
     };
     out.rows.push_back({group.name.empty() ? "(none)" : group.name, std::to_string(group.jobs),
@@ -215,7 +215,7 @@ Section faults_section(const SimulationReport& report) {
   const auto& all = report.outcomes;
   Section out{.title = "Failures and nodes", .rows = {{"", "baseline", "proposed", "change"}}};
   if (all.size() == 1) out.rows.front().resize(2);
-  const auto add_count = [&](const char* name, std::size_t simulator::NodeOutcome::*count) {
+  const auto add_count = [&](const char* name, std::size_t simulator::NodeOutcome::* count) {
     add_figure(out, name, all, integer_text, [&](const auto& each) { return each.nodes.*count; });
   };
   if (report.experiment.variants.front().scenario.faults) {

@@ -99,7 +99,7 @@ std::string idle_totals_text(const OccupiedTime& time) {
 /// The average counts of one resource, over the recorded part of each hour.
 class IdleHoursTable {
  public:
-  explicit IdleHoursTable(std::uint64_t ResourceTime::*resource) : resource_(resource) {}
+  explicit IdleHoursTable(std::uint64_t ResourceTime::* resource) : resource_(resource) {}
 
   std::string text(std::string_view title, std::span<const IdleRow> rows, const OccupiedTime& present) const {
     std::string text = fmt::format("\n{:<18}", title);
@@ -124,7 +124,7 @@ class IdleHoursTable {
     return text + (row.unrecorded_s == 0 ? "\n" : fmt::format("  {} not recorded\n", span_text(row.unrecorded_s)));
   }
 
-  std::uint64_t ResourceTime::*resource_;
+  std::uint64_t ResourceTime::* resource_;
 };
 
 std::string idle_summary(const IdleHistory& history, ReportPeriod period, const IdleRow& total) {

@@ -343,7 +343,7 @@ Report node_list(const State& state) {
   state.nodes.for_each([&](std::uint64_t id, const auto& node) {
     if (node->removed) return true;
     const Load all = capacity_of(state, *node), used = load_of(state, *node);
-    const auto part = [&](std::int64_t Load::*what) { return fmt::format("{}/{}", used.*what, all.*what); };
+    const auto part = [&](std::int64_t Load::* what) { return fmt::format("{}/{}", used.*what, all.*what); };
     const bool is_reserved = id < reserved.size() && reserved[id] != 0;
     const std::string_view shown = is_reserved && node_state(*node) == "idle" ? "reserved" : node_state(*node);
     out.json.add(node_json(state, *node).set("reserved", is_reserved));

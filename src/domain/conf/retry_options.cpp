@@ -17,7 +17,7 @@ constexpr std::uint16_t kRetryCountMax = 1000;
 constexpr std::size_t kDirectiveBytesMax = 8192, kStallFileBytesMax = 4096;
 constexpr std::string_view kDirectiveBlanks = " \t\r";
 
-template <std::optional<std::uint16_t> RetryOptions::*field>
+template <std::optional<std::uint16_t> RetryOptions::* field>
 Result<void> set_run_count(std::string_view value, RetryOptions& out) {
   if (value.size() > 1 && value.starts_with('0')) return fail(Errc::einval, "'{}' has a leading zero", value);
   FLURM_TRY(const auto count, parse_number(value, 0, kRetryCountMax));
@@ -35,7 +35,7 @@ Result<void> set_retry_on(std::string_view value, RetryOptions& out) {
   return {};
 }
 
-template <std::optional<std::uint16_t> RetryOptions::*percent>
+template <std::optional<std::uint16_t> RetryOptions::* percent>
 Result<void> set_retry_factor(std::string_view value, RetryOptions& out) {
   FLURM_TRY(out.*percent, parse_factor_percent(value));
   return {};
@@ -88,7 +88,7 @@ constexpr auto kRetryOptions = std::to_array<RetryOption>({
     {"--stall-file", "FLURM_STALL_FILE", set_stall_file},
 });
 
-std::string known_names(std::string_view RetryOption::*name) {
+std::string known_names(std::string_view RetryOption::* name) {
   std::string list;
   for (const RetryOption& each : kRetryOptions) list += (list.empty() ? "" : ", ") + std::string(each.*name);
   return list;
@@ -102,8 +102,7 @@ bool mentions_option(std::string_view text) {
 std::unexpected<Error> option_error(std::string_view where, std::string_view why) {
   constexpr std::size_t kBytesMax = 400;
   std::string text = fmt::format("{}: {}", where.substr(0, kBytesMax), why.substr(0, kBytesMax));
-  std::ranges::replace_if(
-      text, [](unsigned char each) { return each < ' ' || each == 0x7f; }, '?');
+  std::ranges::replace_if(text, [](unsigned char each) { return each < ' ' || each == 0x7f; }, '?');
   return fail(Errc::einval, "{}", text);
 }
 

@@ -58,7 +58,7 @@ struct IdleCauses : testing::Test {
 
   model::NodeId id(const char* name) const { return cluster.state().node(name)->id; }
 
-  Counts counts(std::uint64_t state::ResourceTime::*resource) const {
+  Counts counts(std::uint64_t state::ResourceTime::* resource) const {
     const state::OccupiedTime all = ctld::occupancy_of(cluster.state(), cluster.state().now);
     Counts found;
     for (std::size_t i = 0; i < all.parts.size(); ++i)

@@ -59,7 +59,7 @@ class Lending : public testing::Test {
 
   std::int64_t start_s(std::size_t job) const { return outcome_.jobs.at(job).start - kBegin; }
   /// For each job, as a digit.
-  std::string counts(std::uint32_t JobOutcome::*count) const {
+  std::string counts(std::uint32_t JobOutcome::* count) const {
     std::string digits;
     for (const JobOutcome& job : outcome_.jobs) digits += std::to_string(job.*count);
     return digits;

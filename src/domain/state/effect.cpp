@@ -23,8 +23,10 @@ struct Stored {
 
 /// The members of an action, and the stored fields that hold them.
 template <class Kind>
-requires std::is_empty_v<Kind>
-auto mapping(Kind&, Stored&) { return std::pair(std::tie(), std::tie()); }
+  requires std::is_empty_v<Kind>
+auto mapping(Kind&, Stored&) {
+  return std::pair(std::tie(), std::tie());
+}
 /// Its list is stored after the common fields.
 auto mapping(LaunchPrologs&, Stored&) { return std::pair(std::tie(), std::tie()); }
 auto mapping(EndJob& a, Stored& s) { return std::pair(std::tie(a.end), std::tie(s.end)); }

@@ -176,8 +176,7 @@ Result<void> send_mail(const conf::Config& config, std::string to, const MailTex
   FLURM_TRY(const exec::Fd body, exec::sealed_file("mail", mail_body(text.body)));
   spec.stdin_fd = body.get();
   std::string subject = text.subject;  // has the job's name, where a line's end would begin another header
-  std::ranges::replace_if(
-      subject, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+  std::ranges::replace_if(subject, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
   spec.argv = {spec.program, "-s", std::move(subject)};
   if (knows_end_of_options(spec.program)) spec.argv.push_back("--");
   spec.argv.push_back(std::move(to));

@@ -81,7 +81,7 @@ void PeakUse::add(const model::Job& job, const RunUse& run, RunEnd end) {
 void PeakUse::add(const PeakUse& more) {
   successes += more.successes;
   telling_successes += more.telling_successes;
-  for (Peak PeakUse::*each : {&PeakUse::seconds, &PeakUse::mib, &PeakUse::millicpus, &PeakUse::gpu_percent})
+  for (Peak PeakUse::* each : {&PeakUse::seconds, &PeakUse::mib, &PeakUse::millicpus, &PeakUse::gpu_percent})
     (this->*each).add(more.*each);
 }
 
