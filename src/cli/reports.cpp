@@ -25,7 +25,8 @@ class ReportCommand {
   }
 
   CLI::Option* parameter(const char* name, const char* type, const std::string& description) {
-    const auto store = [name, query = query_](const std::string& value) {
+    // The command's callback owns the query.
+    const auto store = [name, query = query_.get()](const std::string& value) {
       if (value.empty()) throw CLI::ValidationError(std::string("--") + name, "the value is empty");
       query->parameters[name] = value;
     };

@@ -149,7 +149,8 @@ class Rules(unittest.TestCase):
         for _ in range(2):
             c.wait_state(c.gated("near", ".", "-t1"), "COMPLETED")
         c.wait_text("mails", "flurm balance near")
-        self.assertEqual(c.read("mails").count(f"{COORDINATOR}: The budget of account near on local is near its end"), 1)
+        subject = f"{COORDINATOR}: The budget of account near on local is near its end"
+        self.assertEqual(c.read("mails").count(subject), 1)
 
 
 class Restore(unittest.TestCase):
