@@ -44,7 +44,7 @@ std::set<std::string> BudgetAccess::own_accounts() const {
 
 Result<std::string> BudgetAccess::named_account(const std::string& name) const {
   const std::string& cluster = state_.settings.cluster_name;
-  const std::string account = budget::known_spelling({name, ""}, *state_.books, cluster).first;
+  std::string account = budget::known_spelling({name, ""}, *state_.books, cluster).first;
   const bool exists = state_.books->account_assoc(cluster, account) || !budgets_of(account).empty();
   if (exists && sees(account)) return account;
   return fail(Errc::einval, "account {} does not exist{}", printable(name.substr(0, 200)),
