@@ -226,7 +226,8 @@ void Budget::set_aside(Draws& draws, Amount wanted) {
     const Amount surplus = std::min(-missing, draws.back().amount);
     give_back({draws.back().allowance, surplus}, 0);
     missing += surplus;
-    if ((draws.back().amount -= surplus) == 0) draws.pop_back();
+    draws.back().amount -= surplus;
+    if (draws.back().amount == 0) draws.pop_back();
   }
   for (Allowance& each : allowances_) {
     const Amount part = std::min(missing, each.available());

@@ -176,6 +176,7 @@ void fields(codec::Archive& ar, Change& change) {
   ar("revision", change.revision);
   ar("put", change.put);
   std::vector<StoredKey> removed;
+  removed.reserve(change.removed.size());
   for (const Key& key : change.removed) removed.push_back({key});
   ar("removed", removed);
   if (!ar.fills()) return;

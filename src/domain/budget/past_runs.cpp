@@ -22,6 +22,7 @@ void PastRuns::add(const PastRun& run) {
 
 std::vector<PastCosts> PastRuns::sums() const {
   std::vector<PastCosts> list;
+  list.reserve(sums_.size());
   for (const auto& [key, costs] : sums_) list.push_back({std::get<0>(key), std::get<1>(key), costs, std::get<2>(key)});
   return list;
 }
