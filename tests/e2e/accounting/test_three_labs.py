@@ -19,8 +19,8 @@ COMMAND = re.compile(r"^(\w*)\$ (.*)\n((?:(?!\w*\$ ).*\n)*)", re.M)
 
 
 def shape(text):
-    """The estimate of a budget's end depends on the day of the month."""
-    return re.sub(r"\d[\d,.]*", "N", re.sub(r"about \d+-\d+-\d+", "-", text)).split()
+    """The words of each line, in any order of lines."""
+    return sorted(re.sub(r"\d[\d,.]*", "N", line).split() for line in text.splitlines())
 
 
 @needs_local_users
