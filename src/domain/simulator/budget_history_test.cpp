@@ -7,6 +7,7 @@
 
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
+#include "base/slurm_releases.hpp"
 #include "budget/past_runs.hpp"
 #include "fmt/ranges.h"
 #include "simulator/testing/cluster.hpp"

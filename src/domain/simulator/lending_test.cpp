@@ -230,7 +230,7 @@ TEST_F(Lending, the_default_list_is_reduced_to_what_the_association_and_the_part
 
 TEST_F(Lending, a_promotion_waits_until_the_budget_covers_it_and_is_charged_from_then_on) {
   further_lines_ = "QOS - 'borrow':UsageFactor=0\n#FLURM Grant - 'a':Name='base':Amount=8h:Every=day\n";
-  constexpr std::int64_t kMidnightS = 16 * 3600;
+  constexpr std::int64_t kMidnightS = std::int64_t{16} * 3600;
   add("a", kMidnightS - 4000, 8, 3000);
   add("a", kMidnightS - 1200, 8, 1800);
   budget::Amount charged = 0;
@@ -249,7 +249,7 @@ TEST_F(Lending, a_held_job_starts_at_the_renewal_of_its_grant) {
   add("a", 7, 8);
   add("b", 7, 8);
   run();
-  constexpr std::int64_t kMondayS = (16 + 2 * 24) * 3600;
+  constexpr std::int64_t kMondayS = std::int64_t{16 + 2 * 24} * 3600;
   EXPECT_EQ(start_s(1), kMondayS);
   EXPECT_FALSE(outcome_.jobs[0].met_budget);
   EXPECT_TRUE(outcome_.jobs[1].met_budget);

@@ -125,7 +125,7 @@ class Site(unittest.TestCase):
         cases = (("--retry=3 --retry-exit=75 --retry-delay=0:02", (), f"! {IS_FIRST} || exit 75; exit 1",
                   r"Retry 1 of 3.*after 2 s.*Not retried: --retry-exit=75"),
                  ("--retry=1 --retry-on=stall --stall-timeout=0:02 --stall-file=none", (),
-                  f"! {IS_FIRST} || sleep 300; exit 1", r"/none did not change.*Retry 1 of 1.*Exited with code 1\.$"),
+                  f"! {IS_FIRST} || sleep 300; exit 1", r"/none, which.*Retry 1 of 1.*Exited with code 1\.$"),
                  ("--continue=1", SOON, "trap exit USR1; sleep 300 & wait",
                   r"Continuation 1 of 1.*--continue=1 is used up"))
         jobs = [(submit(options, *words, script=script), expected)
