@@ -34,8 +34,7 @@ class Victims {
   Victims(const View& view, const Inventory& inventory, const model::PriorityScale* scale, TimeS now);
 
   /// In the order in which they are to go, whatever the pass has decided so far. They stay where they are.
-  /// `anywhere`: also those that have no node of the job's partition.
-  const std::vector<Victim>& of(const QueueEntry& entry, const model::Job& job, bool anywhere = false);
+  const std::vector<Victim>& of(const QueueEntry& entry, const model::Job& job);
   /// How long one of them has to end by itself, in seconds.
   std::uint32_t grace_s(const QueueEntry& entry, const model::Job& running) const;
   const acct::Books& books() const { return *books_; }
@@ -50,8 +49,7 @@ class Victims {
   bool borrows_from(const QueueEntry& entry, const model::Job& running) const;
   /// False: no running job is in a partition and a QOS that the rules would let it preempt.
   bool may_have_some(const QueueEntry& entry, const model::Job& job);
-  std::optional<Victim> as_victim(const QueueEntry& entry, const model::Job& job, const model::Job& running,
-                                  bool anywhere) const;
+  std::optional<Victim> as_victim(const QueueEntry& entry, const model::Job& job, const model::Job& running) const;
   std::uint16_t mode_of(const Victim& victim) const;
 
   const View& view_;
@@ -60,8 +58,8 @@ class Victims {
   TimeS now_;
   std::shared_ptr<const acct::Books> books_;
   std::vector<const model::Job*> samples_;  // a running job of each partition and QOS, once somebody has asked
-  std::map<std::tuple<std::uint32_t, ReservationIndex, std::uint32_t, bool>, std::vector<Victim>>
-      known_;  // by partition, reservation, QOS and `anywhere`
+  std::map<std::tuple<std::uint32_t, ReservationIndex, std::uint32_t>, std::vector<Victim>>
+      known_;  // and partition, QOS
 };
 
 }  // namespace flurm::sched
