@@ -12,20 +12,25 @@
 #include "base/utf8.hpp"
 #include "cli/accounting_client.hpp"
 #include "cli/affected_jobs.hpp"
+#include "cli/budget_plan.hpp"
 #include "cli/confirmation.hpp"
 #include "cli/simulate/configuration.hpp"
 #include "cli/simulate/input.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "wire/account_changes.hpp"
+#include "workload/budget_lines.hpp"
 
 namespace flurm::cli {
 namespace {
 
 struct PlannedAccounts {
   wire::AccountsFile file;
-  wire::AccountsPlan plan;
+  wire::AccountsPlan plan;  // with the changes of `budgets` after those of flurmdbd
   simulator::JobImpact jobs;
+  BudgetPlan budgets;
+
+  bool changes_accounts() const { return plan.changes.size() > budgets.changes.size(); }
 };
 
 Result<wire::AccountsPlan> send_accounts(const AccountsOptions& options, const wire::AccountsFile& file) {
@@ -39,19 +44,48 @@ Result<wire::AccountsPlan> send_accounts(const AccountsOptions& options, const w
               plan.error.starts_with("line ") ? options.file + ", " : "", fmt::join(lines, "\n"));
 }
 
-Result<simulator::JobImpact> impact_of_plan(const AccountsOptions& options, const wire::AccountsPlan& plan) {
-  if (plan.changes.empty()) return {};
-  const Result<LiveCluster> live = fetch_live_cluster(options.local_dir);
-  if (!live) return fail(live.error().code, "cannot check the queued jobs: {}", live.error().text);
-  FLURM_TRY(acct::Books books, codec::unpack<acct::Books>(plan.books, wire::AccountsPlan::kBooksFormat));
-  return simulator::accounts_impact(live->state, std::move(books));
+Result<LiveCluster> cluster_for_plan(const AccountsOptions& options) {
+  Result<LiveCluster> live = fetch_live_cluster(options.local_dir);
+  if (!live) return fail(live.error().code, "cannot check the queued jobs and the budgets: {}", live.error().text);
+  return live;
 }
 
+Result<acct::Books> books_after(const PlannedAccounts& planned, const state::ClusterState& state) {
+  if (!planned.changes_accounts()) return *state.books;
+  return codec::unpack<acct::Books>(planned.plan.books, wire::AccountsPlan::kBooksFormat);
+}
+
+Result<simulator::JobImpact> impact_of_plan(const PlannedAccounts& planned, const state::ClusterState& state) {
+  if (!planned.changes_accounts()) return {};
+  FLURM_TRY(acct::Books books, books_after(planned, state));
+  return simulator::accounts_impact(state, std::move(books));
+}
+
+std::unexpected<Error> error_in_file(const AccountsOptions& options, const Error& error) {
+  return fail(error.code, "{}{}", error.text.starts_with("line ") ? options.file + ", " : "", printable(error.text));
+}
+
+Result<void> add_budgets(const AccountsOptions& options, const state::ClusterState& state, PlannedAccounts& planned) {
+  FLURM_TRY(const acct::Books books, books_after(planned, state));
+  Result<BudgetPlan> budgets = plan_budgets(planned.file.text, state, books, options.prunes);
+  if (!budgets) return error_in_file(options, budgets.error());
+  planned.budgets = std::move(*budgets);
+  std::ranges::copy(planned.budgets.changes, std::back_inserter(planned.plan.changes));
+  std::ranges::copy(planned.budgets.prunable, std::back_inserter(planned.plan.prunable));
+  return {};
+}
+
+/// A file without any line on budgets leaves them alone, because `sacctmgr dump` never has such lines.
 Result<PlannedAccounts> plan_accounts(const AccountsOptions& options) {
   PlannedAccounts planned{.file = {.prunes = options.prunes, .removals_max = options.removals_max}};
   FLURM_TRY(planned.file.text, read_input(options.file, wire::AccountsFile::kBytesMax));
+  const Result<workload::ListedBudgets> budgets = workload::read_budget_lines(planned.file.text);
+  if (!budgets) return error_in_file(options, budgets.error());
   FLURM_TRY(planned.plan, send_accounts(options, planned.file));
-  FLURM_TRY(planned.jobs, impact_of_plan(options, planned.plan));
+  if (!planned.changes_accounts() && budgets->empty()) return planned;
+  FLURM_TRY(const LiveCluster live, cluster_for_plan(options));
+  FLURM_TRY(planned.jobs, impact_of_plan(planned, live.state));
+  if (!budgets->empty()) FLURM_TRY_VOID(add_budgets(options, live.state, planned));
   return planned;
 }
 
@@ -70,7 +104,7 @@ std::string account_change_text(const wire::AccountChange& change) {
 
 std::string accounts_text(const PlannedAccounts& planned) {
   constexpr std::size_t kPrunableMax = 50;
-  const auto& [file, plan, jobs] = planned;
+  const auto& [file, plan, jobs, budgets] = planned;
   std::vector<Section> sections{
       {.title = fmt::format("Changes ({})", plan.changes.size())},
       {.title = fmt::format("Not in the file; --prune would remove ({})", plan.prunable.size())}};
@@ -111,7 +145,9 @@ Result<void> confirm_accounts(const AccountsOptions& options, const PlannedAccou
   if (options.json && isatty(STDIN_FILENO) != 0) std::cerr << accounts_text(planned);
   FLURM_TRY_VOID(confirm(fmt::format("Apply {}?", count_text(planned.plan.changes.size(), "change"))));
   // Jobs may have been submitted or started while the question was open.
-  FLURM_TRY(const simulator::JobImpact jobs, impact_of_plan(options, planned.plan));
+  if (!planned.changes_accounts()) return {};
+  FLURM_TRY(const LiveCluster live, cluster_for_plan(options));
+  FLURM_TRY(const simulator::JobImpact jobs, impact_of_plan(planned, live.state));
   return check_running_jobs(options, jobs);
 }
 
@@ -119,7 +155,7 @@ Result<void> commit_accounts(const AccountsOptions& options, PlannedAccounts& pl
   FLURM_TRY_VOID(check_running_jobs(options, planned.jobs));
   if (!options.yes) FLURM_TRY_VOID(confirm_accounts(options, planned));
   planned.file.digest = planned.plan.digest;
-  FLURM_TRY_VOID(send_accounts(options, planned.file));
+  if (planned.changes_accounts()) FLURM_TRY_VOID(send_accounts(options, planned.file));
   return {};
 }
 
@@ -137,10 +173,15 @@ Result<void> accounts_apply(const AccountsOptions& options) {
   if (!options.json) FLURM_TRY_VOID(print_output(accounts_text(planned)));
   const Result<void> done = count == 0 ? Result<void>() : commit_accounts(options, planned);
   if (!done && done.error().code == Errc::timed_out)
-    return fail(Errc::timed_out, "{}\nEither all changes were applied or none; 'flurm accounts plan' shows which.",
-                done.error().text);
-  if (options.json) FLURM_TRY_VOID(print_output(accounts_json(planned, done && count != 0)));
+    return fail(Errc::timed_out, "{}\nEither all changes {}were applied or none; 'flurm accounts plan' shows which.",
+                done.error().text, planned.budgets.changes.empty() ? "" : "other than those of budgets and grants ");
+  const Result<void> granted = done ? apply_budgets(options.local_dir, planned.budgets) : done;
+  if (options.json) FLURM_TRY_VOID(print_output(accounts_json(planned, granted && count != 0)));
   if (!done) return fail(done.error().code, "{}\nNothing was changed.", done.error().text);
+  if (!granted)
+    return fail(
+        granted.error().code, "{} {}Run the command again.", granted.error().text,
+        planned.changes_accounts() ? "All other changes were applied, so new accounts have no budget yet. " : "");
   return options.json || count == 0 ? done : print_output(fmt::format("\nApplied {}.\n", count_text(count, "change")));
 }
 

@@ -7,6 +7,7 @@
 #include "cli/accounts.hpp"
 #include "cli/audit.hpp"
 #include "cli/backup.hpp"
+#include "cli/budget.hpp"
 #include "cli/backup_rotation.hpp"
 #include "cli/cluster.hpp"
 #include "cli/config_check.hpp"
@@ -22,6 +23,7 @@
 #include "cli/migrate.hpp"
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
+#include "cli/reports.hpp"
 #include "cli/rerun.hpp"
 #include "cli/simulate/command.hpp"
 #include "cli/site.hpp"
@@ -348,31 +350,6 @@ void observing_commands(CLI::App& app, int& status) {
   federation_commands(*federation, status);
 }
 
-void report_commands(CLI::App& app, int& status) {
-  static ObserveOptions options;
-  auto* parent = app.add_subcommand("report", "report on the cluster's goodput and the health of its nodes");
-  parent->require_subcommand(1);
-  const auto add = [&](const char* name, const char* what) {
-    auto* command = parent->add_subcommand(name, what);
-    command->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
-    command->add_flag("--json", options.json, "print JSON");
-    return command;
-  };
-  static unsigned days = 7;
-  static std::string until;
-  auto* goodput = add("goodput", "show the CPU and GPU hours that were useful, idle or lost, and the worst nodes and jobs");
-  goodput->add_option("--days", days, "length of the period (default: 7)")->type_name("N")->check(CLI::Range(1, 400));
-  goodput->add_option("--until", until, "its last day, in UTC, such as 2026-01-31 (default: today)")->type_name("DATE");
-  goodput->callback([&] {
-    if (until.find_first_not_of("0123456789-") != std::string::npos)
-      throw CLI::ValidationError("--until", "expected a date such as 2026-01-31");
-    status = report(print_report(options, "/api/goodput", false, fmt::format("days={}&until={}&", days, until)));
-  });
-  add("nodes", "list the nodes and GPUs that are suspect, quarantined, avoided or due for a check")->callback([&] {
-    status = report(print_report(options, "/api/node-health", false));
-  });
-}
-
 void audit_command(CLI::App& app, int& status) {
   static AuditOptions options;
   auto* command = app.add_subcommand("audit", "show who changed what, newest first");
@@ -400,10 +377,10 @@ void audit_command(CLI::App& app, int& status) {
 
 void accounts_commands(CLI::App& app, int& status) {
   static AccountsOptions options;
-  auto* parent = app.add_subcommand("accounts", "manage accounts, users, QOS and limits with a file");
+  auto* parent = app.add_subcommand("accounts", "manage accounts, users, QOS, limits and grants with a file");
   parent->require_subcommand(1);
   auto* plan = parent->add_subcommand("plan", "show what 'apply' would change; exit status 3 if it affects jobs");
-  auto* apply = parent->add_subcommand("apply", "show the plan, ask, and make all of its changes in one transaction");
+  auto* apply = parent->add_subcommand("apply", "show the plan, ask, and make its changes: the accounts in one transaction, and then the grants");
   for (auto* command : {plan, apply}) {
     command->add_option("FILE", options.file, "file in the format of 'sacctmgr dump'")->required();
     command->add_flag("--prune", options.prunes, "also remove what the file lacks");
@@ -632,6 +609,8 @@ int run(int argc, char** argv) {
   report_commands(app, status);
   audit_command(app, status);
   accounts_commands(app, status);
+  budget_commands(app, status);
+  balance_command(app, status);
   local_commands(app, status);
   cluster_commands(app, status);
   administration_commands(app, status);

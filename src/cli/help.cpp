@@ -14,9 +14,10 @@ namespace {
 constexpr std::size_t kHelpWidth = 100, kHelpIndent = 26;
 
 constexpr std::pair<std::string_view, std::string_view> kCommandGroups[] = {
-    {"User commands", "explain,where,wait,rerun,update,top,web"},
+    {"User commands", "explain,where,balance,wait,rerun,update,top,web"},
     {"Monitoring commands", "status,health,nodes,scheduler,report,audit,inspect"},
-    {"Administration commands", "config,accounts,drain,resume,gpu,cluster,federation,backup,upgrade,versions,migrate"},
+    {"Administration commands",
+     "config,accounts,budget,drain,resume,gpu,cluster,federation,backup,upgrade,versions,migrate"},
     {"Testing commands", "local,simulate"},
     {"Troubleshooting commands", "support-bundle,log,state,replay"}};
 

@@ -6,6 +6,7 @@
 #include "base/hidden_details.hpp"
 #include "base/hostlist.hpp"
 #include "cli/control.hpp"
+#include "cli/history.hpp"
 #include "fmt/ranges.h"
 
 namespace flurm::cli {
@@ -38,6 +39,19 @@ Result<void> print_report(const ObserveOptions& options, const std::string& path
   FLURM_TRY(const std::string page, read_page(site, path, query, true));
   fmt::print("{}", page);
   return {};
+}
+
+Result<void> print_report(const ObserveOptions& options, const std::string& path, const Parameters& parameters,
+                          bool takes_times) {
+  std::string query;
+  for (auto [name, value] : parameters) {
+    if (takes_times && (name == "since" || name == "until")) {
+      FLURM_TRY(const TimeS time, parse_time(value));
+      value = std::to_string(time.v);
+    }
+    query += fmt::format("{}={}&", name, percent_encoded(value));
+  }
+  return print_report(options, path, false, query);
 }
 
 Result<void> explain_job(const ObserveOptions& options, const std::string& job) {

@@ -25,10 +25,8 @@ namespace {
 
 /// In seconds; 0: none.
 Result<std::uint32_t> wait_timeout_s(const std::string& text) {
-  if (text.empty() || text == "0") return 0;
-  if (text.find_first_not_of("0123456789") == text.npos)
-    return fail(Errc::einval, "--timeout: '{0}' has no unit; write 0:{0} for seconds, or {0}:00 for minutes", text);
-  const auto seconds = conf::parse_time_s(text);
+  if (text.empty()) return 0;
+  const auto seconds = conf::parse_time_with_unit_s(text);
   if (!seconds) return fail(Errc::einval, "--timeout: {}", seconds.error().text);
   return *seconds == kInfinite32 ? 0 : *seconds;
 }

@@ -14,6 +14,20 @@ needs_local_users = unittest.skipUnless(is_root() and namespaces_work(), "needs 
 PF_EXITING = 4
 
 
+def add_users(folder, uids, gid):
+    """Mounts an /etc/passwd that has these users too, with their homes in `folder`."""
+    lines = [line for line in Path("/etc/passwd").read_text().splitlines() if line.split(":")[0] not in uids]
+    for name, uid in uids.items():
+        Path(folder, name).mkdir(mode=0o700)
+        os.chown(Path(folder, name), uid, gid)
+        lines.append(f"{name}:*:{uid}:{gid}::{folder}/{name}:/bin/sh")
+    passwd = Path(folder, "passwd")
+    passwd.write_text("\n".join(lines) + "\n")
+    passwd.chmod(0o644)
+    private_mounts()
+    subprocess.run(["mount", "--bind", passwd, "/etc/passwd"], check=True)
+
+
 class WithUsers(Observed):
     """alice and bob share a primary group. No other test has their UIDs, so all their processes belong to this one.
 
@@ -29,14 +43,7 @@ class WithUsers(Observed):
         Path(self.extra).write_text(Path(self.extra).read_text().replace("{folder}", self.folder))
         for name, text in (files or {}).items():
             self.write(Path(self.dir, "etc", name), text.replace("{folder}", self.folder))
-        lines = [line for line in Path("/etc/passwd").read_text().splitlines() if line.split(":")[0] not in self.uids]
-        for name, uid in self.uids.items():
-            self.home(name).mkdir(mode=0o700)
-            os.chown(self.home(name), uid, self.gid)
-            lines.append(f"{name}:*:{uid}:{self.gid}::{self.home(name)}:/bin/sh")
-        passwd = self.write(Path(self.folder, "passwd"), "\n".join(lines) + "\n")
-        private_mounts()
-        subprocess.run(["mount", "--bind", passwd, "/etc/passwd"], check=True)
+        add_users(self.folder, self.uids, self.gid)
 
     def __exit__(self, *details):
         self.local("down")

@@ -1,7 +1,7 @@
 // The live views, on an open cluster without accounting.
 import assert from 'node:assert/strict';
 import {writeFileSync} from 'node:fs';
-import {run, submit, withPage} from './browser.js';
+import {damagedWords, photograph, run, show, submit, withPage} from './browser.js';
 
 withPage('a job appears, is explained, starts and ends without a reload', {}, async (page, see) => {
   await see('0 of 0 jobs');
@@ -153,7 +153,8 @@ withPage('the queue cuts off no ordinary cell at any width', {}, async (page, se
 withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
   run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
   for (const [name, text] of [['Where', 'Free now'], ['Nodes', '<b>fan</b>'], ['Plan', 'drained: <b>fan</b>'], ['History', 'need an accounting daemon'],
-    ['Trends', '8 total'], ['Goodput', 'Idle in jobs'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Controllers', 'leader'],
+    ['Trends', '8 total'], ['Goodput', 'Idle in jobs'], ['Idle', 'Waiting for a wide job'],
+    ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Budgets', 'No budget covers'], ['Controllers', 'leader'],
     ['Queue', 'Nodes / reason']]) {
     await page.getByRole('link', {name}).click();
     await see(text);
@@ -163,6 +164,43 @@ withPage('all views fit a telephone, dark and light', {viewport: {width: 360, he
   assert.ok(await brightness() < 50);
   await page.getByRole('button', {name: 'Toggle dark mode'}).click();
   assert.ok(await brightness() > 200);
+});
+
+// This cluster has no past, so a day of hours is added to its response.
+withPage('idle time is drawn by cause, with the time that nobody recorded', {}, async (page, see) => {
+  run('scancel', '--me');
+  const job = submit('-H', '-n3', '--wrap', 'true'), row = name => page.locator('tr', {hasText: name}).locator('td');
+  await show(page, 'idle');
+  await row('Holds').last().getByText('3').waitFor();
+  run('scancel', job);
+
+  const amounts = cpus => ({cpu_hours: cpus, gpu_hours: cpus / 16});
+  const part = (time, hours, {down, ...idle}, recorded = hours) => {
+    const each = counts => Object.fromEntries(Object.entries(counts).map(([name, cpus]) => [name, amounts(cpus * recorded)]));
+    const all = Object.values(idle).reduce((sum, cpus) => sum + cpus);
+    return {time, recorded_seconds: 3600 * recorded, unrecorded_seconds: 3600 * (hours - recorded), idle_by_cause: each(idle),
+      unavailable_by_cause: each({down, drained: 0, powered_off: 0}), ...each({capacity: 512, allocated: 512 - all - down, idle: all, unavailable: down})};
+  };
+  const causes = hour => ({no_demand: hour < 8 ? 20 * hour : 8, limits: hour > 4 && hour < 12 ? 96 : 0, reservations: hour > 17 ? 64 : 0, holds: 12,
+    wide_job: hour > 11 && hour < 16 ? 60 * (hour - 11) : 0, no_fit: 24, scheduling: 4, down: hour > 8 ? 32 : 0});
+  await page.route('**/api/idle*', async route => {
+    const json = await (await route.fetch()).json(), first = 1800000000;
+    json.hours = Array.from({length: 24}, (_, hour) => part(first + 3600 * hour, 1, causes(hour), hour === 17 ? 0.5 : 1));
+    await route.fulfill({json: {...json, summary: 'A generated day.', total: part(first, 24, causes(7))}});
+  });
+  await page.reload();
+  await see('64 reservations');
+  for (const width of [1280, 400]) {
+    await page.setViewportSize({width, height: width > 400 ? 900 : 1400});
+    await page.reload();
+    const plot = page.getByRole('img', {name: /^Idle CPUs since .* at most 320$/}), {width: length, height} = await plot.boundingBox();
+    await page.getByRole('img', {name: /^Idle GPUs/}).locator('canvas').first().waitFor();
+    await plot.hover({position: {x: 74 + (length - 79) * 17.6 / 24, y: height / 2}});
+    await see('256 not recorded');
+    assert.deepEqual(await damagedWords(page, 'main td'), []);
+    assert.ok(await page.evaluate(() => [...document.querySelectorAll('main, section')].every(each => each.scrollWidth <= each.clientWidth)));
+    await photograph(page, `idle-${width}`);
+  }
 });
 
 // This cluster is in no federation, so a member's responses are substituted.

@@ -36,8 +36,9 @@ std::optional<std::string> companion_text(const ScenarioFiles& files, const char
 
 bool is_of_flurm_conf(const std::string& setting) {
   const std::string name = conf::lower(setting.substr(0, setting.find('=')));
-  return setting.contains('=') && (name.starts_with("backfill") ||
-                                   conf::has_option("badnodes,nodecheck,retrydefault,retrymax,shardplacement", name));
+  return setting.contains('=') &&
+         (name.starts_with("backfill") ||
+          conf::has_option("badnodes,defaultqoslist,nodecheck,retrydefault,retrymax,shardplacement", name));
 }
 
 std::string as_line(std::string setting) {
@@ -81,6 +82,7 @@ Result<void> load_companions(const ScenarioFiles& files, const std::string& poli
   scenario.policy = flurm_conf.backfill;
   scenario.recovery_policy = flurm_conf.recovery_policy;
   scenario.retry_rules = flurm_conf.retry_rules;
+  scenario.default_qos_list = flurm_conf.default_qos_list;
   return {};
 }
 

@@ -6,26 +6,12 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/text_table.hpp"
 #include "base/utf8.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::cli {
 namespace {
-
-std::string text_table(const Section& section) {
-  constexpr std::size_t kPaddedWidthMax = 72;
-  std::vector<std::size_t> widths(section.rows.front().size(), 1);
-  for (const auto& row : section.rows)
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::clamp(row[i].size(), widths[i], kPaddedWidthMax);
-  std::string out;
-  for (const auto& row : section.rows) {
-    for (std::size_t i = 0; i < row.size(); ++i)
-      out +=
-          fmt::format(fmt::runtime(i < section.text_columns ? "  {:<{}}" : "  {:>{}}"), printable(row[i]), widths[i]);
-    out.erase(out.find_last_not_of(' ') + 1) += '\n';
-  }
-  return out;
-}
 
 std::string html_table(const Section& section) {
   std::string out = "<div class=scroll><table>\n";
@@ -48,7 +34,7 @@ std::string as_text(const std::vector<Section>& sections) {
   for (const Section& section : sections) {
     if (!has_data(section) && section.remarks.empty()) continue;
     out += fmt::format("{}{}\n{}", out.empty() ? "" : "\n", printable(section.title),
-                       has_data(section) ? text_table(section) : "");
+                       has_data(section) ? text_table(section.rows, section.text_columns) : "");
     for (const std::string& remark : section.remarks) out += fmt::format("  {}\n", printable(remark));
   }
   return out;

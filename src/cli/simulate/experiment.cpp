@@ -9,6 +9,7 @@
 #include "cli/simulate/input.hpp"
 #include "io/clock.hpp"
 #include "simulator/live_queue.hpp"
+#include "translate/partition_qos.hpp"
 #include "workload/accounts.hpp"
 #include "workload/jobs.hpp"
 #include "workload/sacct.hpp"
@@ -75,6 +76,16 @@ Result<acct::Books> books_for(const conf::Config& config, const std::vector<Inpu
   return std::move(accounts).finish(workload.jobs, workload.notes);
 }
 
+/// A later file replaces the budget of an account and a TRES as a whole.
+Result<workload::ListedBudgets> budgets_in(const std::vector<Input>& inputs) {
+  workload::ListedBudgets all;
+  for (const Input& input : inputs) {
+    FLURM_TRY(workload::ListedBudgets own, input.named(workload::read_budget_lines(input.text)));
+    for (auto& [key, listed] : own) all[key] = std::move(listed);
+  }
+  return all;
+}
+
 Result<void> load_history(const SimulateOptions& options, const std::string& slurm_conf, Experiment& out) {
   workload::Selection selection{.cluster = out.variants.front().scenario.config->cluster_name};
   FLURM_TRY(selection.since, Input{"--since"}.named(workload::parse_timestamp(options.since, kLocalZone)));
@@ -100,7 +111,10 @@ Result<void> load_history(const SimulateOptions& options, const std::string& slu
       FLURM_TRY_VOID(add_files(options.compare_accounts, records.accounts));
     }
     FLURM_TRY(acct::Books books, books_for(*variant.scenario.config, records.accounts, out.workload));
+    FLURM_TRY_VOID(ctld::check_default_qos_list(variant.scenario.default_qos_list, books));
     FLURM_TRY(variant.state, simulator::idle_cluster(variant.scenario, std::move(books), out.workload.jobs, notes));
+    FLURM_TRY(const workload::ListedBudgets budgets, budgets_in(records.accounts));
+    FLURM_TRY_VOID(simulator::add_budgets(variant.state, budgets, notes));
     FLURM_TRY_VOID(simulator::add_reservations(variant.state, reservations, notes));
   }
   simulator::note_extended_limits(out.variants.front().state, out.workload);

@@ -142,8 +142,12 @@ Section summary_section(const simulator::Statistics& statistics) {
     add_figure(out, "GPUs idle while jobs wait", totals, percent_text,
                &simulator::ScenarioTotals::gpus_idle_while_wanted);
   }
-  if (totals.front().preempted + totals.back().preempted != 0)
-    add_figure(out, "jobs preempted", totals, integer_text, &simulator::ScenarioTotals::preempted);
+  using Totals = simulator::ScenarioTotals;
+  for (const auto& [name, count] : {std::pair{"jobs preempted", &Totals::preempted},
+                                    {"jobs promoted", &Totals::promoted},
+                                    {"jobs held by a budget", &Totals::held_by_budget},
+                                    {"jobs rejected by a budget", &Totals::rejected_by_budget}})
+    if (totals.front().*count + totals.back().*count != 0) add_figure(out, name, totals, integer_text, count);
   add_figure(out, "jobs not run", all.not_run, integer_text);
   if (totals.size() > 1)
     out.remarks.push_back(fmt::format("Of the {} jobs that run in both scenarios, {} wait less and {} wait longer.",

@@ -1,6 +1,7 @@
 // cli/simulate/report_data.cpp — the results as JSON and CSV; see report.hpp.
 #include <nlohmann/json.hpp>
 
+#include "base/csv.hpp"
 #include "cli/simulate/report.hpp"
 
 namespace flurm::cli {
@@ -65,6 +66,9 @@ json variant_json(const SimulationReport& report, std::size_t i) {
               {"cpus", report.outcomes[i].cpus},
               {"gpus", report.outcomes[i].gpus},
               {"preempted", totals.preempted},
+              {"promoted", totals.promoted},
+              {"held_by_budget", totals.held_by_budget},
+              {"rejected_by_budget", totals.rejected_by_budget},
               {"rejected", json_of(totals.rejected)},
               {"never_started", json_of(totals.never_started)},
               {"cut_short", json_of(totals.cut_short)}};
@@ -79,13 +83,6 @@ json variant_json(const SimulationReport& report, std::size_t i) {
     out["forecasts"] = {{"by_time_limits", json_of(report.forecasts[i][0])},
                         {"likely", json_of(report.forecasts[i][1])}};
   return out;
-}
-
-/// A leading apostrophe keeps a spreadsheet from evaluating the field as a formula.
-std::string csv_field(const std::string& text) {
-  std::string out = text.find_first_of("=+-@") == 0 ? "'" : "";
-  for (const char c : text) out.append(c == '"' ? 2 : 1, c);
-  return out.find_first_of(",\"\r\n") == out.npos ? out : '"' + out + '"';
 }
 
 }  // namespace

@@ -55,6 +55,7 @@ void ConfigInForce::take(const LoadedConfig& loaded) {
   c_.lua = std::move(own.lua);
   c_.exemptions = std::move(own.exemptions);
   c_.backfill_policy = own.backfill;
+  c_.default_qos_list = std::move(own.default_qos_list);
   c_.retry_rules = std::move(own.retry_rules);
   c_.recovery_policy = std::move(own.recovery_policy);
 

@@ -186,9 +186,13 @@ Reconfiguration::Step Reconfiguration::vet(LoadedConfig& loaded) {
   });
   co_await checking;
   log_diagnostics(loaded.diagnostics);
-  if (const auto state = c_.replica.snapshot(); state->books_version != 0)
+  if (const auto state = c_.replica.snapshot(); state->books_version != 0) {
     for (const auto check_names : {check_partition_qos, check_denied_names})
       if (checked) checked = check_names(*loaded.config, *state->books);
+    std::vector<conf::Diagnostic> reported;
+    if (const auto own = site::cluster_settings(loaded.texts, reported); own && checked)
+      checked = check_default_qos_list(own->default_qos_list, *state->books);
+  }
   if (checked && conf::changes_identity(*c_.config, *loaded.config))
     checked = fail(Errc::einval, "a new ClusterName or SlurmUser needs a restart");
   if (checked) co_return checked;
@@ -252,6 +256,7 @@ Result<state::Configure> Reconfiguration::command_for(const LoadedConfig& loaded
     log(Level::error, "ctld.cluster_renamed",
         {{"from", stored}, {"to", command.settings.cluster_name}, {"running_jobs", current->active.size()}});
   command.settings.digest = configuration_digest(command, current->format);
+  command.settings.records_recent_use = own.request_advice;
   command.keep_updates = keeps != Keeps::none;
   command.audit_limits = state::audit::Limits{own.audit_retention_s, own.audit_max_size_mib};
   if (keeps == Keeps::all) keep_changes_of_scontrol(command, *current);

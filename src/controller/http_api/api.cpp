@@ -5,7 +5,10 @@
 #include "http_api/account_tree.hpp"
 #include "http_api/attempts.hpp"
 #include "http_api/audit.hpp"
+#include "http_api/balance.hpp"
+#include "http_api/budget_requests.hpp"
 #include "http_api/config_versions.hpp"
+#include "http_api/efficiency_report.hpp"
 #include "http_api/failover.hpp"
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
@@ -13,6 +16,7 @@
 #include "http_api/gpu_requests.hpp"
 #include "http_api/gpus.hpp"
 #include "http_api/history.hpp"
+#include "http_api/idle_report.hpp"
 #include "http_api/job_questions.hpp"
 #include "http_api/limits.hpp"
 #include "http_api/monitoring.hpp"
@@ -24,6 +28,7 @@
 #include "http_api/retry_update.hpp"
 #include "http_api/sign_in.hpp"
 #include "http_api/slurm_requests.hpp"
+#include "http_api/statements.hpp"
 #include "http_api/trends.hpp"
 #include "http_api/waits.hpp"
 #include "io/clock.hpp"
@@ -100,7 +105,8 @@ class Api::Routes {
     if (!route) co_return refusal(404, "no such endpoint; see /api/openapi.json");
     const std::string method = route->kind == Kind::order ? "POST" : "GET";
     if (request.method != method) co_return http::allowing(method, refusal(405, "method not allowed; use " + method));
-    if (request.body.size() > kBodyMax) co_return refusal(413, fmt::format("the body exceeds {} bytes", kBodyMax));
+    if (request.body.size() > kBodyMax && path != "/api/budgets/apply")  // The server has a limit for that one.
+      co_return refusal(413, fmt::format("the body exceeds {} bytes", kBodyMax));
 
     // A form cannot add this header, but no page can choose its Origin.
     if (route->handle == resume_session && is_from_standby(controller_, facts_().http_port, request))
@@ -202,6 +208,15 @@ class Api::Routes {
         {"/api/inspect", inspect_controller, present, Kind::monitoring, observed<inspection>},
         {"/api/nodes", view_nodes, present, Kind::list, nodes},
         {"/api/accounts", view_usage, history, Kind::list, accounts},
+        {"/api/balance", view_budget, history, Kind::list, balance},
+        {"/api/statements", view_budget, history, Kind::list, monthly_statements},
+        {"/api/budgets", view_budget, history, Kind::list, budgets},
+        {"/api/budgets/grant", manage_budgets, present, Kind::order, nullptr, change_budgets},
+        {"/api/budgets/change", manage_budgets, present, Kind::order, nullptr, change_budgets},
+        {"/api/budgets/revoke", manage_budgets, present, Kind::order, nullptr, change_budgets},
+        {"/api/budgets/set", manage_budgets, present, Kind::order, nullptr, change_budgets},
+        {"/api/budgets/remove", manage_budgets, present, Kind::order, nullptr, change_budgets},
+        {"/api/budgets/apply", manage_budgets, present, Kind::order, nullptr, change_budgets},
         {"/api/v1/federation", view_cluster, present, Kind::detail, federation},
         {"/api/v1/federation/clusters", view_cluster, present, Kind::detail, clusters},
         {"/api/jobs", view_job, present, Kind::list, jobs},
@@ -237,6 +252,8 @@ class Api::Routes {
         {"/api/gpus", view_nodes, history, Kind::list, gpus},
         {"/api/node-health", view_node_events, history, Kind::list, node_health},
         {"/api/goodput", view_usage, history, Kind::accounting, goodput},
+        {"/api/idle", view_usage, history, Kind::accounting, idle},
+        {"/api/efficiency", view_usage, history, Kind::accounting, efficiency},
         {"/api/reservations", view_reservations, present, Kind::query, nullptr, reservation_list},
         {"/api/qos", view_cluster, history, Kind::detail, qos},
         {"/api/licenses", view_cluster, present, Kind::detail, licenses},
@@ -382,11 +399,19 @@ class Api::Routes {
     UserNames names(self.controller_.users);
     return asked.answer(goodput_report(asked, names, io::now()));
   }
+  static http::Response idle(Routes&, const Asked& asked) { return asked.answer(idle_report(asked, io::now())); }
+  static http::Response efficiency(Routes& self, const Asked& asked) {
+    AccountingReader reader(self.accounting_, asked);
+    return asked.answer(efficiency_report(reader, self.controller_.users, asked));
+  }
   static http::Response accounts(Routes&, const Asked& asked) {
     const auto unlisted = asked.number("unlisted", 0, 0, 1);
     return unlisted ? asked.answer(account_list(*asked.state, asked.viewer, *unlisted != 0))
                     : refusal(unlisted.error());
   }
+  static http::Response balance(Routes&, const Asked& asked) { return asked.answer(balance_report(asked, io::now())); }
+  static http::Response monthly_statements(Routes&, const Asked& asked) { return statements(asked, io::now()); }
+  static http::Response budgets(Routes&, const Asked& asked) { return budget_list(asked, io::now()); }
   static http::Response federation(Routes&, const Asked& asked) {
     return asked.answer(federation_status(*asked.state, asked.viewer));
   }

@@ -9,9 +9,11 @@
 #include "base/words.hpp"
 #include "conf/retry_options.hpp"
 #include "fmt/ranges.h"
+#include "handlers/submit/price.hpp"
 #include "handlers/submit/submission.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/expected_start.hpp"
+#include "http_api/job_costs.hpp"
 #include "http_api/offers.hpp"
 #include "io/clock.hpp"
 #include "model/tres.hpp"
@@ -117,7 +119,8 @@ io::Task<> add_forecasts(WorkerGroup& workers, const sched::Limits& limits, cons
   for (PartitionAnswer& answer : answers) {
     if (!answer.requested || !*answer.requested) continue;
     if (++forecasts > kForecastsMax || cpu_ms >= kForecastsCpuMs) break;
-    auto forecasting = workers.run(asked.viewer.name, [&, &job = **answer.requested] {
+    auto forecasting = workers.run(asked.viewer.name, [&] {
+      const model::Job job = ctld::after_move_by_budget(*asked.state, **answer.requested, now);
       const std::int64_t before_ms = thread_cpu_ms();
       sched::View with = ctld::scheduler_view(*asked.state);
       with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
@@ -177,6 +180,8 @@ class AvailabilityReport {
       remarks.add(sentence);
       text += "\n" + printable(sentence) + "\n";
     };
+    const std::string available = options_were_priced_ ? "" : available_to(answers);
+    remark(!available.empty(), available);
     remark(answers.empty(), "No partition is open to you.");
     remark(!sees_nodes, "Only operators can see what is free (PrivateData=nodes).");
     remark(state_.lineage.is_contradicted(), "At present, " + state_.lineage.contradiction() + ".");
@@ -198,6 +203,12 @@ class AvailabilityReport {
   }
   static std::string line(const std::string& partition, const std::string& text) {
     return printable(fmt::format("  {:<16} {}", partition, text)) + "\n";
+  }
+
+  std::string available_to(const std::vector<PartitionAnswer>& answers) const {
+    for (const PartitionAnswer& answer : answers)
+      if (const Result<model::Job>& job = answer.kinds[0].smallest) return available_text(state_, *job, now_);
+    return "";
   }
 
   std::string paused_nodes() const {
@@ -236,13 +247,15 @@ class AvailabilityReport {
         .set("gpus", gpus);
   }
 
-  static std::string why_none(const JobKind& kind) {
+  std::string why_none(const JobKind& kind) const {
     using enum model::JobReason;
     if (!kind.smallest) return "rejected: " + kind.smallest.error().text;
     const model::JobReason reason = kind.free.obstacle;
-    const std::string why = reason == resources  ? "busy, reserved, out of service, or planned for pending jobs"
-                            : reason == priority ? "other jobs are ahead"
-                                                 : "it would be pending with reason " + acct::reason_name(reason);
+    const std::string shortfall = budget_shortfall(state_, *kind.smallest, now_);
+    const std::string why = !shortfall.empty()    ? shortfall
+                            : reason == resources ? "busy, reserved, out of service, or planned for pending jobs"
+                            : reason == priority  ? "other jobs are ahead"
+                                                  : "it would be pending with reason " + acct::reason_name(reason);
     return kind.remark.empty() ? why : why + "; " + kind.remark;
   }
 
@@ -297,10 +310,15 @@ class AvailabilityReport {
       text += ". " + found.obstacles[deciding_obstacle(found.obstacles)].text;
     if (job->partition != partition) text += fmt::format(" (the site moves the job to {})", job->partition);
     starts_ += line(partition, text);
-    return Json::object()
-        .set("text", text)
-        .set("start", start.json)
-        .set("preempted_jobs", answer.start.preempted + suspended);
+    Json out = Json::object()
+                   .set("text", text)
+                   .set("start", start.json)
+                   .set("preempted_jobs", answer.start.preempted + suspended);
+    const auto price = price_report(state_, *job, options_.job.array_inx ? 0 : 1, now_);
+    if (!price) return out;
+    starts_ += line("", price->text);
+    options_were_priced_ = true;
+    return out.set("price", price->json);
   }
 
   const sched::Limits& limits_;
@@ -309,6 +327,7 @@ class AvailabilityReport {
   const ctld::SbatchOptions& options_;
   const TimeS now_;
   std::size_t forecasts_ = 0;
+  bool options_were_priced_ = false;
   std::string free_, offers_, starts_;  // lines of the text
 };
 

@@ -1,6 +1,7 @@
 // http_api/census.cpp — see census.hpp.
 #include "http_api/census.hpp"
 
+#include "http_api/gpus.hpp"
 #include "model/gpus.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 
@@ -10,12 +11,7 @@ namespace {
 std::int64_t unused_gpus_out_of_service(const State& state, const model::Node& node) {
   model::GpuNumbers gpus = model::gpus_out_of_service(node);
   if (gpus.empty()) return 0;
-  for (const auto* ids : {&node.jobs, &node.completing_jobs})
-    for (const JobId id : *ids) {
-      const model::Job* job = state.job(id);
-      if (const auto* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr)
-        for (const std::uint32_t gpu : model::gpu_numbers(share->gres)) std::erase(gpus, gpu);
-    }
+  for_gpus_in_use(state, node, [&](std::uint32_t gpu, const model::Job&) { std::erase(gpus, gpu); });
   return std::ssize(gpus);
 }
 

@@ -9,8 +9,18 @@ namespace {
 
 using sched::Certainty;
 
+/// Null unless a budget is what the job waits for longest.
+const sched::Obstacle* deciding_budget(const sched::Explanation& found) {
+  const sched::Obstacle* cause =
+      found.obstacles.empty() ? nullptr : &found.obstacles[deciding_obstacle(found.obstacles)];
+  return cause && cause->about == sched::Obstacle::About::budget ? cause : nullptr;
+}
+
 std::string why_unknown(const State& state, const sched::Explanation& found) {
   using enum model::JobReason;
+  if (const sched::Obstacle* budget = deciding_budget(found))
+    return budget->until ? "The job can start when the budget is renewed, or earlier with a further grant."
+                         : "Unknown until enough of the budget is available.";
   if (found.forecast) return "Unknown: waiting for a job that has no time limit.";
   if (found.obstacles.empty()) return "Unknown.";
   const sched::Obstacle& cause = found.obstacles[deciding_obstacle(found.obstacles)];
@@ -57,6 +67,7 @@ std::string certainty_text(const State& state, const model::Job& job, const sche
                  : "Estimate: assumes that the jobs ahead use their full time limits. Other jobs may still overtake "
                    "this one.";
     case Certainty::never:
+      if (deciding_budget(found)) return "Never, unless the request changes or the account gets a further grant.";
       return job.reason == model::JobReason::dependency_never_satisfied
                  ? "Never, unless the job that it depends on is requeued, as by 'flurm rerun'. Otherwise cancel this "
                    "one, or remove its dependency: " +
@@ -100,10 +111,12 @@ ExpectedStart expected_start(const State& state, const Viewer& viewer, const mod
   const TimeS time = is_planned ? found.forecast->start : certainty == Certainty::now ? now : TimeS{};
   const std::string nodes = is_planned ? found.forecast->nodes : "",
                     text = certainty_text(state, job, found, certainty);
-  // Apart from the job's own begin time, only reservations set an earliest start.
-  const TimeS earliest = viewer.may(Action::view_reservations) || found.earliest_start == job.request->begin_time
-                             ? found.earliest_start
-                             : TimeS{};
+  // Apart from the job's own begin time, only reservations and the renewal of a budget set an earliest start.
+  TimeS earliest = viewer.may(Action::view_reservations) || found.earliest_start == job.request->begin_time
+                       ? found.earliest_start
+                       : TimeS{};
+  if (const sched::Obstacle* budget = deciding_budget(found); budget && certainty == Certainty::unknown)
+    earliest = std::max(earliest, budget->until);
   ExpectedStart out{.json = Json::object(), .lines = {}, .brief = certainty == Certainty::now ? "now" : "unknown"};
   if (is_planned) {
     out.lines.push_back(fmt::format("{} on {}.", moment_text(time, now), nodes));

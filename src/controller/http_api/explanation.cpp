@@ -3,9 +3,11 @@
 
 #include "acct/limit_reason.hpp"
 #include "http_api/attempts.hpp"
+#include "http_api/budget_access.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/expected_start.hpp"
 #include "http_api/failure_groups.hpp"
+#include "http_api/job_costs.hpp"
 #include "http_api/job_end.hpp"
 #include "http_api/job_request.hpp"
 #include "http_api/other_qos.hpp"
@@ -63,6 +65,7 @@ class Explainer {
         .set("obstacles", obstacles)
         .set("priority", priorities_->of(job_).json());
     siblings();
+    add_costs(out_, state_, viewer_, job_, now_);
     add_attempts(out_, state_, viewer_, job_, now_);
     add_request(out_, state_, viewer_, job_);
     return std::move(out_);
@@ -119,6 +122,7 @@ class Explainer {
     if (details.usage && details.usage->wait) add_wait(*details.usage->wait);
     if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit, earlier_runs(state_, job_));
     if (details.usage) review_live_usage(out_, job_, *details.usage);
+    if (!array_) add_costs(out_, state_, viewer_, job_, now_);
     add_attempts(out_, state_, viewer_, job_, now_);
     add_request(out_, state_, viewer_, job_);
     if (!array_) return std::move(out_);
@@ -249,6 +253,8 @@ class Explainer {
   }
 
   std::string detail_of(const sched::Obstacle& each) const {
+    if (each.about == sched::Obstacle::About::budget)
+      return BudgetAccess(state_, viewer_).sees_budgets_of(job_, now_) ? each.detail : "";
     using enum Action;
     constexpr Action kNeeded[] = {view_cluster, view_nodes, view_partitions, view_reservations, view_shares};
     return viewer_.may(kNeeded[static_cast<std::size_t>(each.about)]) ? each.detail : "";

@@ -45,7 +45,7 @@ bool needs_more_time(const State& state, const model::Job& job) {
   if (recovery::end_cause(job) != model::Outcome::time) return true;  // another task of its array ran out of time
   // The request of a purged job does not have --continue.
   const model::Attempt* last = state::attempt_of_run(state, job, job.restart_count);
-  if (last && last->decision.starts_with("Not continued")) return false;
+  if (last && last->sequel == model::Sequel::not_continued) return false;
   return job.run_time(job.end_time) + job.request->warn_time + kMinuteS > job.time_limit * kMinuteS;
 }
 

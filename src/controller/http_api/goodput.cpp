@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "fmt/chrono.h"
+#include "http_api/hours_table.hpp"
 #include "state/nodes/node_health.hpp"
 
 namespace flurm::api {
@@ -33,14 +34,8 @@ Result<std::int64_t> parse_utc_date(const std::string& text) {
   return day;
 }
 
-double hours_of(std::uint64_t seconds) { return std::round(static_cast<double>(seconds) / 3.6) / 1000; }
-
 ResourceTime minus(ResourceTime all, ResourceTime part) {
   return {all.cpu_s - std::min(all.cpu_s, part.cpu_s), all.gpu_s - std::min(all.gpu_s, part.gpu_s)};
-}
-
-Json with_hours(Json json, ResourceTime time) {
-  return json.set("cpu_hours", hours_of(time.cpu_s)).set("gpu_hours", hours_of(time.gpu_s));
 }
 
 void add_day(GoodputDay& sum, const GoodputDay& day) {
@@ -87,28 +82,6 @@ Json categories_json(Json json, const GoodputDay& day) {
   return json;
 }
 
-class GoodputTable {
- public:
-  explicit GoodputTable(ResourceTime capacity) : capacity_(capacity) {}
-
-  std::string head(std::string_view title) const {
-    return fmt::format("\n{:<34}{:>13}{:>8}{}\n", title, "CPU hours", "",
-                       capacity_.gpu_s != 0 ? fmt::format("{:>13}", "GPU hours") : "");
-  }
-  std::string row(std::string_view name, ResourceTime time) const {
-    return fmt::format("  {:<32}{}{}\n", printable(name), cell(time.cpu_s, capacity_.cpu_s),
-                       capacity_.gpu_s != 0 ? cell(time.gpu_s, capacity_.gpu_s) : "");
-  }
-
- private:
-  static std::string cell(std::uint64_t seconds, std::uint64_t all) {
-    const double share = all == 0 ? 0 : 100 * static_cast<double>(seconds) / static_cast<double>(all);
-    return fmt::format("{:>13.{}f}{:>7.1f}%", hours_of(seconds), all < std::uint64_t{100} * 3600 ? 3 : 1, share);
-  }
-
-  ResourceTime capacity_;
-};
-
 std::vector<Loss> worst_of(std::vector<Loss> losses) {
   constexpr std::size_t kShownMax = 10;
   std::map<std::tuple<std::uint32_t, std::uint32_t, std::string>, Loss> sums;
@@ -126,7 +99,7 @@ std::vector<Loss> worst_of(std::vector<Loss> losses) {
   return losses;
 }
 
-void add_causes(Report& report, const GoodputTable& table, const GoodputDay& sum) {
+void add_causes(Report& report, const HoursTable& table, const GoodputDay& sum) {
   Json causes = Json::list();
   for (std::size_t i = kFirstLoss; i < GoodputDay::kOutcomes; ++i) {
     if (sum.by_outcome[i].weight() == 0) continue;
@@ -140,7 +113,7 @@ void add_causes(Report& report, const GoodputTable& table, const GoodputDay& sum
       .set("lost_with_hourly_checkpoints", with_hours(Json::object(), sum_of_losses(sum.last_hour)));
 }
 
-void add_worst(Report& report, const GoodputTable& table, const state::DailyLosses& losses, UserNames& names) {
+void add_worst(Report& report, const HoursTable& table, const state::DailyLosses& losses, UserNames& names) {
   Json nodes = Json::list(), jobs = Json::list();
   const auto entry = [](const Loss& loss) {
     return with_hours(Json::object().set("runs", loss.runs).set("cause", model::outcome_name(loss.outcome)), loss.time);
@@ -210,7 +183,7 @@ Result<Report> goodput_report(const Asked& asked, UserNames& names, TimeS now) {
   std::string summary = fmt::format("Goodput from {} to {} (UTC).", utc_date(first), utc_date(last));
   if (goodput.since().v > first * Goodput::kDayS)
     summary += fmt::format(" The record begins at {}.", local_time_text(goodput.since()));
-  const GoodputTable table(sum.capacity);
+  const HoursTable table(sum.capacity);
   Report report{categories_json(Json::object().set("summary", summary), sum).set("days", by_day),
                 summary + "\n" + table.head("")};
   for (const Category& each : categories_of(sum)) {

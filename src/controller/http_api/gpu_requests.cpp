@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "base/plural.hpp"
-#include "handlers/audit/request_audit.hpp"
 #include "http_api/arguments.hpp"
+#include "http_api/orders.hpp"
 #include "http_api/slurm_requests.hpp"
 #include "io/clock.hpp"
 #include "recovery/gpus_of_run.hpp"
@@ -74,12 +74,8 @@ Result<std::string> plan_of_check(const conf::NodeCheckRule& rule, const State& 
 
 io::Task<http::Response> commit_for(ctld::Controller& controller, const Asked& asked, state::Command command,
                                     std::string message) {
-  const ctld::Audit audit = ctld::begin_audit(audit_origin(asked.viewer, asked.request));
-  co_await ctld::look_up_name(controller, audit->request.origin);
-  const Result<state::Reply> reply = co_await controller.replica.propose(ctld::attributed(audit, std::move(command)));
-  if (!reply) co_return refusal(reply.error());
-  if (reply->code != Errc::success) co_return refusal(Error{reply->code, reply->text});
-  controller.leader.schedule_soon();
+  auto committing = commit_order(controller, asked, std::move(command));
+  if (const Result<void> committed = co_await committing; !committed) co_return refusal(committed.error());
   co_return asked.answer(Json::object().set("message", message));
 }
 

@@ -29,17 +29,11 @@ struct GpuUse {
 
 std::vector<GpuUse> use_of_gpus(const State& state, const Viewer& viewer, const model::Node& node, std::size_t count) {
   std::vector<GpuUse> use(count);
-  for (const auto* ids : {&node.jobs, &node.completing_jobs})
-    for (const JobId id : *ids) {
-      const model::Job* job = state.job(id);
-      const model::NodeShare* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr;
-      if (!share) continue;
-      for (const std::uint32_t gpu : model::gpu_numbers(share->gres)) {
-        if (gpu >= count) break;
-        use[gpu].is_allocated = true;
-        if (viewer.sees(*job)) use[gpu].jobs.push_back(job_label(*job));
-      }
-    }
+  for_gpus_in_use(state, node, [&](std::uint32_t gpu, const model::Job& job) {
+    if (gpu >= count) return;
+    use[gpu].is_allocated = true;
+    if (viewer.sees(job)) use[gpu].jobs.push_back(job_label(job));
+  });
   return use;
 }
 
@@ -106,6 +100,16 @@ class GpuTable {
 };
 
 }  // namespace
+
+void for_gpus_in_use(const State& state, const model::Node& node,
+                     const std::function<void(std::uint32_t, const model::Job&)>& visit) {
+  for (const auto* ids : {&node.jobs, &node.completing_jobs})
+    for (const JobId id : *ids) {
+      const model::Job* job = state.job(id);
+      if (const auto* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr)
+        for (const std::uint32_t gpu : model::gpu_numbers(share->gres)) visit(gpu, *job);
+    }
+}
 
 GpuAvoiders gpu_avoiders(const State& state, const conf::RecoveryPolicy& policy, TimeS now) {
   GpuAvoiders counts;

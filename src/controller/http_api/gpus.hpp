@@ -1,5 +1,6 @@
 // http_api/gpus.hpp — the state of each GPU: `flurm gpu list`. Any thread.
 #pragma once
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -14,6 +15,10 @@ namespace flurm::api {
 /// How many users avoid each GPU, by the name of its node and its number.
 using GpuAvoiders = std::map<std::pair<std::string, std::uint32_t>, std::size_t>;
 GpuAvoiders gpu_avoiders(const State& state, const conf::RecoveryPolicy& policy, TimeS now);
+
+/// Calls `visit(gpu, job)` for each GPU of the node that a job has, also while that completes.
+void for_gpus_in_use(const State& state, const model::Node& node,
+                     const std::function<void(std::uint32_t, const model::Job&)>& visit);
 
 struct GpuStatus {
   std::uint32_t number = 0;

@@ -9,6 +9,7 @@
 #include "base/words.hpp"
 #include "conf/lines.hpp"
 #include "http_api/past_job.hpp"
+#include "http_api/report_query.hpp"
 #include "rpc/accounting.hpp"
 
 namespace flurm::api {
@@ -16,7 +17,7 @@ namespace {
 
 constexpr std::int64_t kDayS = 86'400, kFirstPeriodS = 60;
 constexpr std::uint64_t kPageMs = 500;
-constexpr std::size_t kFewRecords = 1000, kParameterBytesMax = 255;
+constexpr std::size_t kFewRecords = 1000;
 
 /// Orders jobs by their end, then by ID. It is the cursor of the API.
 std::uint64_t position_of(TimeS end, std::uint32_t job_id) { return static_cast<std::uint64_t>(end.v) << 32 | job_id; }
@@ -24,7 +25,7 @@ TimeS time_at(std::uint64_t position) { return {static_cast<std::int64_t>(positi
 std::uint64_t record_position(const wire::JobRec& record) { return position_of(record.end, record.jobid); }
 
 struct HistoryQuery {
-  wire::JobCond condition{.flags = wire::JobCond::no_steps};
+  wire::JobCond condition{};
   std::string name;  ///< a part of it, in lower case
   std::uint64_t job = 0, limit = 0, cursor = 0;
   TimeS since, until;
@@ -65,25 +66,10 @@ Result<std::vector<std::string>> plain_name(const std::string& name) {
 }
 
 Result<HistoryQuery> history_query(auth::Users& users, const Asked& asked) {
-  constexpr std::string_view kAllowed = "user, account, partition, state, name, job, since, until, limit, cursor";
-  for (const auto& [key, value] : asked.request.query) {
-    if (std::ranges::count(conf::split_list(kAllowed, ", "), key) == 0)
-      return fail(Errc::einval, "unknown parameter '{}'; allowed: {}", key, kAllowed);
-    if (value.size() > kParameterBytesMax || value.contains('\0'))
-      return fail(Errc::einval, "invalid {}; allowed: at most {} bytes, without NUL", key, kParameterBytesMax);
-  }
+  FLURM_TRY_VOID(check_parameters(asked, "user, account, partition, state, name, job, since, until, limit, cursor"));
   HistoryQuery query{.name = conf::lower(as_utf8(asked.parameter("name")))};
-  if (const std::string name = asked.parameter("user"); !name.empty()) {
-    const auto user = users.by_name_or_number(name);
-    if (!user && !as_number<std::uint32_t>(name))
-      return auth::is_outage(user.error()) ? fail(Errc::communications_connection, "{}", user.error().text)
-                                           : fail(Errc::einval, "unknown user '{}'", name);
-    query.condition.userid_list = {std::to_string(user ? user->uid : *as_number<std::uint32_t>(name))};
-  }
+  FLURM_TRY(query.condition, ended_jobs_of(users, asked));
   if (!query.name.empty()) query.condition.format_list = {std::string(rpc::kJobNameHint) + query.name};
-  FLURM_TRY(query.condition.acct_list, plain_name(conf::lower(asked.parameter("account"))));
-  FLURM_TRY(query.condition.partition_list, plain_name(asked.parameter("partition")));
-  FLURM_TRY(query.condition.state_list, final_states(asked.parameter("state")));
   FLURM_TRY(const auto until, asked.number("until", kNoVal32, 1, kNoVal32));
   query.until = std::min(TimeS{static_cast<std::int64_t>(until)}, io::now());
   FLURM_TRY(const auto since,
@@ -193,6 +179,21 @@ class HistoryPage {
 };
 
 }  // namespace
+
+Result<wire::JobCond> ended_jobs_of(auth::Users& users, const Asked& asked) {
+  wire::JobCond condition{.flags = wire::JobCond::no_steps};
+  if (const std::string name = asked.parameter("user"); !name.empty()) {
+    const auto user = users.by_name_or_number(name);
+    if (!user && !as_number<std::uint32_t>(name))
+      return auth::is_outage(user.error()) ? fail(Errc::communications_connection, "{}", user.error().text)
+                                           : fail(Errc::einval, "unknown user '{}'", name);
+    condition.userid_list = {std::to_string(user ? user->uid : *as_number<std::uint32_t>(name))};
+  }
+  FLURM_TRY(condition.acct_list, plain_name(conf::lower(asked.parameter("account"))));
+  FLURM_TRY(condition.partition_list, plain_name(asked.parameter("partition")));
+  FLURM_TRY(condition.state_list, final_states(asked.parameter("state")));
+  return condition;
+}
 
 Result<Report> job_history(AccountingReader& reader, auth::Users& users, const Asked& asked) {
   FLURM_TRY(HistoryQuery query, history_query(users, asked));

@@ -8,6 +8,10 @@
 
 namespace flurm::api {
 
+/// Selects the jobs that have ended, without steps, by the parameters `user`, `account`, `partition` and `state`.
+/// Blocks. Errors: einval, communications_connection.
+Result<wire::JobCond> ended_jobs_of(auth::Users& users, const Asked& asked);
+
 /// Blocks. Errors: einval, and the reader's.
 Result<Report> job_history(AccountingReader& reader, auth::Users& users, const Asked& asked);
 

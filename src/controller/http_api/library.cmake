@@ -1,6 +1,6 @@
 # What a controller tells over HTTP. The files of page/ become part of the program.
 flurm_library(NAME http_api SELDOM
-  DEPS base model conf recovery acct federation policy state sched translate admission io exec auth rpc http http_client transport replica leader handlers)
+  DEPS base model conf recovery acct budget federation policy state sched translate admission workload io exec auth rpc http http_client transport replica leader handlers)
 
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/page/*)
 if(FLURM_WITH_CHARTS)

@@ -220,15 +220,17 @@ void add_failed_nodes(Report& report, const State& state, PolicyMode mode, const
   std::ranges::copy(user->gpu_streaks, std::back_inserter(streaks));
   for (const Streak& streak : streaks) {
     if (!streak.avoids_at(now)) continue;
-    const auto gpu = streak.gpu == model::kWholeNode ? std::nullopt : std::optional(streak.gpu);
+    const bool is_gpu = streak.gpu != model::kWholeNode;
     const TimeS until = streak.paused_until(job.state.pending() ? job.submit_time : now, model::array_id_of(job));
     const std::string text = fmt::format(
         "The last {} runs of this user on {} failed. {}The user's jobs prefer other {} until one succeeds there.",
-        streak.failures, gpu ? fmt::format("GPU {} of {}", *gpu, streak.node) : streak.node,
+        streak.failures, is_gpu ? fmt::format("GPU {} of {}", streak.gpu, streak.node) : streak.node,
         until > now ? fmt::format("It is paused for this user until {}. ", local_time_text(until)) : "",
-        gpu ? "GPUs" : "nodes");
+        is_gpu ? "GPUs" : "nodes");
     report.text += fmt::format("{}  {}\n", list.empty() ? "\nFailing nodes\n" : "", text);
-    list.add(Json::object().set("node", streak.node).set("gpu", gpu).set("is_avoided", true).set("text", text));
+    Json item = Json::object().set("node", streak.node);
+    is_gpu ? item.set("gpu", streak.gpu) : item.set("gpu", std::optional<std::uint32_t>());
+    list.add(item.set("is_avoided", true).set("text", text));
   }
   if (!list.empty()) report.json.set("failed_nodes", list);
 }

@@ -7,6 +7,7 @@
 #include "acct/qos_list.hpp"
 #include "conf/values.hpp"
 #include "handlers/submit/submission.hpp"
+#include "http_api/job_costs.hpp"
 #include "http_api/other_qos.hpp"
 #include "state/jobs/partition_list.hpp"
 #include "translate/sbatch_options.hpp"
@@ -75,6 +76,7 @@ void OfferFinder::add_offer(JobKind& kind, Offer offer) const {
        {std::pair{"account", &request_.account}, {"qos", &request_.qos}, {"wckey", &request_.wckey}})
     if (*value) offer.command += fmt::format(" --{}={}", name, **value);
   offer.command += " " + size_options(kind, offer);
+  if (!offer.price.empty()) offer.note += (offer.note.empty() ? "" : " and ") + offer.price;
   kind.offers.push_back(std::move(offer));
 }
 
@@ -128,6 +130,7 @@ io::Task<bool> OfferFinder::holds(const JobKind& kind, Offer& offer, bool with_p
   const Result<model::Job> job = co_await submitting;
   co_await ctld::let_others_in(controller_);
   if (!job || !is_in_partition(*job, kind)) co_return false;
+  offer.price = price_note(*asked_.state, *job, now_);
   if (!with_pass) co_return true;
   const std::optional<TrialStart> start = co_await run_pass(*job);
   if (!start || !start->starts) co_return false;

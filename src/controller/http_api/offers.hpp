@@ -11,6 +11,7 @@ struct Offer {
   sched::StartableJob size;
   bool on_one_node = false;
   std::string command;  ///< the checks of a submission have accepted it
+  std::string price;    ///< of price_note()
   std::string note;     ///< of preemption_note()
 };
 

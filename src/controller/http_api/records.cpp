@@ -9,8 +9,8 @@
 #include "base/utf8.hpp"
 #include "base/words.hpp"
 #include "fmt/chrono.h"
-#include "model/divided_devices.hpp"
 #include "model/tres.hpp"
+#include "state/accounting/capacity.hpp"
 #include "translate/info.hpp"
 #include "translate/reservation.hpp"
 #include "translate/tres.hpp"
@@ -229,19 +229,8 @@ Load capacity_of(const State& state, const model::Node& node) {
 }
 
 Load load_of(const State& state, const model::Node& node) {
-  Load load{std::min<std::uint32_t>(node.cpus_used, node.config.cpus), static_cast<std::int64_t>(node.memory_used), 0};
-  if (node.config.gres.empty()) return load;
-  std::set<std::uint32_t> divided;
-  for (const auto* ids : {&node.jobs, &node.completing_jobs})
-    for (const JobId id : *ids) {
-      const Job* job = state.job(id);
-      if (const auto* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr) {
-        load.gpus += gpus_of(*share);
-        divided.merge(model::divided_devices(share->gres));
-      }
-    }
-  load.gpus += std::ssize(divided);
-  return load;
+  return {std::min<std::uint32_t>(node.cpus_used, node.config.cpus), static_cast<std::int64_t>(node.memory_used),
+          static_cast<std::int64_t>(state::allocated_gpus(state, node))};
 }
 
 Json job_json(const State& state, const Job& job, ctld::LargestNodes* largest) {

@@ -39,20 +39,13 @@ Result<std::set<model::Outcome>> selected_causes(const std::string& list) {
 }
 
 Result<model::TaskSet> selected_exit_codes(const std::string& list) {
-  constexpr std::uint32_t kCodeMax = 255;
-  if (!conf::read_retry_arguments({"--retry-exit=" + list}))
-    return invalid_option("exit-code", list, "exit codes from 1 to 255, such as 3,130-143");
-  return model::TaskSet::parse(list, kCodeMax);
-}
-
-/// 0 unless it is a factor.
-std::uint16_t factor_percent(const std::string& value) {
-  const auto read = conf::read_retry_arguments({"--retry-mem=" + value});
-  return read ? read->memory_percent.value_or(0) : 0;
+  auto codes = conf::parse_exit_codes(list);
+  if (!codes) return invalid_option("exit-code", list, "exit codes from 1 to 255, such as 3,130-143");
+  return codes;
 }
 
 Result<recovery::Raise> memory_raise(const std::string& value) {
-  if (const std::uint16_t percent = factor_percent(value); percent != 0) return recovery::Raise{.percent = percent};
+  if (const auto percent = conf::parse_factor_percent(value)) return recovery::Raise{.percent = *percent};
   const bool is_one_word = value.find_first_not_of("0123456789KMGTBkmgtb") == value.npos;
   const auto read = is_one_word ? ctld::parse_sbatch_options("--mem=" + value) : fail(Errc::einval);
   if (!read || read->job.pn_min_memory == 0)
@@ -61,7 +54,7 @@ Result<recovery::Raise> memory_raise(const std::string& value) {
 }
 
 Result<recovery::Raise> time_raise(const std::string& value) {
-  if (const std::uint16_t percent = factor_percent(value); percent != 0) return recovery::Raise{.percent = percent};
+  if (const auto percent = conf::parse_factor_percent(value)) return recovery::Raise{.percent = *percent};
   const auto minutes = conf::parse_time_min(value);
   if (!minutes || *minutes == 0)
     return invalid_option("time", value, "a time limit such as 4:00:00, or a factor from 1x to 100x");

@@ -4,10 +4,10 @@
 #include <set>
 #include <tuple>
 
-#include "handlers/audit/request_audit.hpp"
 #include "handlers/submit/retry.hpp"
 #include "http_api/arguments.hpp"
 #include "http_api/job_records.hpp"
+#include "http_api/orders.hpp"
 
 namespace flurm::api {
 namespace {
@@ -61,12 +61,9 @@ io::Task<http::Response> change_retry_options(ctld::Controller& controller, cons
   const http::Response has_ended =
       refusal(409, fmt::format("job {0} has ended; 'flurm rerun {0}' runs a failed job again", asked.subject));
   if (update->job_count == 0) co_return has_ended;
-  const ctld::Audit audit = ctld::begin_audit(audit_origin(asked.viewer, asked.request));
-  const Result<state::Reply> reply =
-      co_await controller.replica.propose(ctld::attributed(audit, std::move(update->command)));
-  if (!reply) co_return refusal(reply.error());
-  if (reply->code == Errc::already_done) co_return has_ended;
-  if (reply->code != Errc::success) co_return refusal(Error{reply->code, reply->text});
+  auto committing = commit_order(controller, asked, std::move(update->command));
+  if (const Result<void> committed = co_await committing; !committed)
+    co_return committed.error().code == Errc::already_done ? has_ended : refusal(committed.error());
   const std::string tasks = update->job_count == 1 ? "" : fmt::format("{} tasks of ", update->job_count);
   std::string warning = update->warning.empty() ? "" : fmt::format(" Warning: {}.", update->warning);
   if (update->is_delayed)

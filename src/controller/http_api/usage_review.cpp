@@ -2,6 +2,7 @@
 #include "http_api/usage_review.hpp"
 
 #include "http_api/causes.hpp"
+#include "state/accounting/peak_use.hpp"
 
 namespace flurm::api {
 namespace {
@@ -34,13 +35,8 @@ std::string memory_use_text(std::uint64_t used_mib, std::uint64_t allocated_mib)
 
 void review_ended_run(Report& out, const model::Job& job, std::optional<std::uint32_t> limit,
                       const EarlierRuns& earlier) {
-  constexpr std::uint64_t kMeaningfulS = 60, kLeastMib = 100;
-  const auto ran_s = static_cast<std::uint64_t>(std::max<std::int64_t>(job.run_time(job.end_time), 0));
+  const auto [ran_s, limit_s, cpus, cpu_ms, node_mib, used_mib, gpus, measured_gpu_percent] = state::RunUse(job, limit);
   const std::uint64_t divisor_s = std::max<std::uint64_t>(ran_s, 1);
-  const std::uint64_t cpus = job.allocation->total_cpus(),
-                      cpu_ms = (job.used.script_cpu_us + job.used.steps_cpu_us) / 1000;
-  const std::uint64_t used_mib = (job.used.node_memory_bytes + (1 << 20) - 1) >> 20,
-                      node_mib = most_node_memory_mib(*job.allocation), limit_s = std::uint64_t{limit.value_or(0)} * 60;
   Review review{out};
   review.use("time", "s", ran_s, limit_s,
              span_text(static_cast<std::int64_t>(ran_s)) +
@@ -51,10 +47,8 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
                            static_cast<double>(cpu_ms) / 1000 / static_cast<double>(divisor_s), cpus));
   if (used_mib != 0)
     review.use("memory", "MiB", used_mib, node_mib, memory_use_text(used_mib, node_mib) + " at peak on one node");
-  std::uint64_t gpus = 0;
-  for (const model::NodeShare& share : job.allocation->shares) gpus += model::gpu_count(share);
-  const std::uint64_t gpu_percent = job.used.gpu_percent;
-  const bool has_gpu_use = gpus != 0 && gpu_percent != kNoVal32;
+  const std::uint64_t gpu_percent = measured_gpu_percent.value_or(0);
+  const bool has_gpu_use = measured_gpu_percent.has_value();
   if (has_gpu_use)
     review.use("GPUs", "%", gpu_percent, 100 * gpus,
                fmt::format("{:.1f} of {} and {} MiB at peak", static_cast<double>(gpu_percent) / 100, gpus,
@@ -66,9 +60,9 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
   const bool has_succeeded = !failure && step_failure_of(job).empty();
   // A run may have resumed from a checkpoint, so the work is that of all runs. Only the last one's usage is known.
   const bool is_typical = earlier.are_all_known && earlier.run_s <= ran_s;
-  const bool is_telling = has_succeeded && is_typical && ran_s >= kMeaningfulS;
-  const std::uint64_t minutes = (earlier.run_s + ran_s) * 5 / 4 / 60 + 2, mib = std::max(used_mib * 5 / 4, kLeastMib),
-                      busy = cpu_ms * 5 / 4 / divisor_s / 1000 + 1;
+  const bool is_telling = has_succeeded && is_typical && ran_s >= state::kTellingRunS;
+  const std::uint64_t minutes = state::advised_minutes(earlier.run_s + ran_s), mib = state::advised_mib(used_mib),
+                      busy = state::advised_count(cpu_ms, divisor_s * 1000);
   review.advise(job.state.base == model::JobBase::timeout && limit,
                 fmt::format("--time={} or more: the job reached its time limit.",
                             std::max<std::uint64_t>((limit_s / 30) + (earlier.run_s / 60), 1)));
@@ -85,7 +79,7 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
                             "the GPUs.",
                             count_text(gpus, "GPU")));
   // Concurrent steps are not added up.
-  const std::uint64_t busy_gpus = gpu_percent * 5 / 4 / 100 + 1;
+  const std::uint64_t busy_gpus = state::advised_count(gpu_percent, 100);
   review.advise(is_telling && has_gpu_use && gpu_percent != 0 && job.next_step <= 1 && busy_gpus * 2 <= gpus,
                 fmt::format("Request {}, or make the program use all {}.", count_text(busy_gpus, "GPU"), gpus));
   review.finish();

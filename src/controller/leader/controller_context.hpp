@@ -42,6 +42,7 @@ struct ControllerContext {
   bool scheduler_suspended = false;      ///< because it keeps crashing
   DailyWindow power_save_window{};
   model::BackfillPolicy backfill_policy{};
+  std::string default_qos_list{};
   conf::RetryRules retry_rules{};
   conf::RecoveryPolicy recovery_policy{};
   conf::LuaOptions lua{};

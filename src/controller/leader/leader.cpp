@@ -18,6 +18,7 @@
 #include "leader/jobs/idle_gpu_watch.hpp"
 #include "leader/jobs/stall_watch.hpp"
 #include "leader/leader_timer.hpp"
+#include "leader/nodes/idle_watch.hpp"
 #include "leader/nodes/node_health_watch.hpp"
 #include "leader/nodes/node_monitor.hpp"
 #include "leader/nodes/power_saver.hpp"
@@ -38,6 +39,7 @@ struct Leader::Parts {
         client_watch(context, client, delivery, scheduler),
         stall_watch(context, delivery),
         idle_gpu_watch(context, delivery),
+        idle_watch(context),
         node_health_watch(context, scheduler),
         effects(context, delivery, scheduler),
         monitor(context, delivery, scheduler),
@@ -67,6 +69,7 @@ struct Leader::Parts {
   ClientWatch client_watch;
   StallWatch stall_watch;
   IdleGpuWatch idle_gpu_watch;
+  IdleWatch idle_watch;
   NodeHealthWatch node_health_watch;
   Effects effects;
   NodeMonitor monitor;
@@ -90,6 +93,7 @@ void Leader::start() {
   parts_->client_watch.start();
   parts_->stall_watch.start();
   parts_->idle_gpu_watch.start();
+  parts_->idle_watch.start();
   parts_->node_health_watch.start();
   parts_->scheduler.start();
   parts_->database.start();
@@ -115,6 +119,7 @@ void Leader::stop() {
   parts_->client_watch.stop();
   parts_->stall_watch.stop();
   parts_->idle_gpu_watch.stop();
+  parts_->idle_watch.stop();
   parts_->node_health_watch.stop();
   parts_->scheduler.stop();
   parts_->effects.stop();

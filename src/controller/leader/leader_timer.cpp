@@ -22,6 +22,7 @@
 #include "state/reservations/reservations.hpp"
 #include "state/rules.hpp"
 #include "translate/calendar.hpp"
+#include "translate/partition_qos.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -91,12 +92,16 @@ void LeaderTimer::beat() {
   reservations_.look();
   look_for_unknown_qos(*state);
   if (!setting_cron_ && !state->crontabs.empty()) io::spawn(set_cron_starts());
-  if (!state->pending.empty()) scheduler_.request();
+  if (!state->pending.empty() || may_have_borrowers(*state)) scheduler_.request();
 }
 
 /// What check_partition_qos() does not refuse: a QOS that is missing at startup, or that was deleted.
 void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
   if (state.books_version == 0) return;
+  if (const Result<void> known = check_default_qos_list(context_.default_qos_list, *state.books); known)
+    missing_default_qos_.clear();
+  else
+    missing_default_qos_.set({known.error().text});
   const auto told = std::exchange(unknown_qos_, {});
   for (const auto& partition : state.partitions) {
     if (partition->qos.empty() || acct::partition_qos(*state.books, &*partition) != 0) continue;

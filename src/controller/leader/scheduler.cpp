@@ -126,7 +126,11 @@ io::Task<> Scheduler::run() {
       wanted_ = true;
       continue;
     }
-    if (queue == 0) continue;
+    if (queue == 0) {
+      auto promoting = promote_only(snapshot);
+      if (!co_await promoting) break;
+      continue;
+    }
     const std::uint64_t begin_us = io::monotonic_us();
     sched::Limits these = limits(begin_us / 1000);
     if (by_partition)
@@ -134,12 +138,17 @@ io::Task<> Scheduler::run() {
     if (!these.closed_partitions.empty())
       log(Level::debug, "sched.completing",
           {{"partitions", fmt::format("{}", fmt::join(these.closed_partitions, ","))}});
-    auto work = io::on_worker(context_.loop, [planner = planner_, view = scheduler_view(*snapshot),
+    auto work = io::on_worker(context_.loop, [planner = planner_, promoter = promoter_, snapshot,
                                               limits = std::move(these), now = io::now()] {
       const crash::Activity activity({.activity = crash::kScheduler});
       health::Condition stuck;
       stuck.set({"a scheduling cycle has been running for over a minute"}, std::chrono::minutes(1));
-      return planner->plan(view, limits, now);
+      if (!may_have_borrowers(*snapshot)) return planner->plan(scheduler_view(*snapshot), limits, now);
+      state::ClusterState promoted = *snapshot;
+      std::vector<sched::Promotion> promotions = promoter->promote(promoted, now);
+      sched::Plan made = planner->plan(scheduler_view(promoted), limits, now);
+      made.promoted = std::move(promotions);
+      return made;
     });
     sched::Plan plan = co_await work;
     if (stopped_) break;
@@ -174,7 +183,34 @@ sched::Limits Scheduler::limits(std::uint64_t now_ms) {
   return limits;
 }
 
+io::Task<bool> Scheduler::promote_only(std::shared_ptr<const state::ClusterState> snapshot) {
+  if (stopped_ || !may_have_borrowers(*snapshot)) co_return true;
+  auto work = io::on_worker(context_.loop, [promoter = promoter_, snapshot, now = io::now()] {
+    const crash::Activity activity({.activity = crash::kScheduler});
+    state::ClusterState promoted = *snapshot;
+    return promoter->promote(promoted, now);
+  });
+  std::vector<sched::Promotion> promotions = co_await work;
+  if (stopped_ || promotions.empty()) co_return true;
+  auto promoting = promote(std::move(promotions));
+  co_return co_await promoting;
+}
+
+io::Task<bool> Scheduler::promote(std::vector<sched::Promotion> promotions) {
+  const auto books = context_.replica.snapshot()->books;
+  for (const sched::Promotion& each : promotions)
+    if (const acct::Qos* qos = books->qos.find(each.qos))
+      log(Level::info, "sched.promote", {{"job", each.job.v}, {"qos", qos->name}});
+  const Result<state::Reply> reply = co_await context_.replica.propose(promotion_command(promotions));
+  if (!reply) log(Level::warn, "sched.promotion_not_committed", {{"error", reply.error().text}});
+  co_return reply.has_value();
+}
+
 io::Task<bool> Scheduler::commit(sched::Plan plan, const state::ClusterState& planned_on) {
+  if (!plan.promoted.empty()) {
+    auto promoting = promote(std::move(plan.promoted));
+    if (!co_await promoting) co_return false;
+  }
   if (!plan.preempted.empty()) {
     const Result<state::Reply> reply = co_await context_.replica.propose(preempting(plan));
     if (!reply) log(Level::warn, "sched.preemption_not_committed", {{"error", reply.error().text}});

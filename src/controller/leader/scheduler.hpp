@@ -9,6 +9,7 @@
 #include "leader/pauses.hpp"
 #include "leader/reservations/reservation_keeper.hpp"
 #include "sched/types/plan.hpp"
+#include "translate/promoter.hpp"
 #include "translate/scheduler_view.hpp"
 
 namespace flurm::ctld {
@@ -70,6 +71,10 @@ class Scheduler {
   io::Task<> run();
   /// For a pass on `state` that begins at this moment of the steady clock.
   sched::Limits limits(std::uint64_t now_ms);
+  /// Moves borrowers whose quota has freed up. False: that did not come into the log.
+  io::Task<bool> promote(std::vector<sched::Promotion> promotions);
+  /// For a state without pending jobs, which needs no pass.
+  io::Task<bool> promote_only(std::shared_ptr<const state::ClusterState> snapshot);
   /// Has the state follow the plan. False: it did not come into the log.
   io::Task<bool> commit(sched::Plan plan, const state::ClusterState& planned_on);
   io::Task<bool> commit_part(state::Schedule part, const state::ClusterState& planned_on);
@@ -77,6 +82,7 @@ class Scheduler {
   ControllerContext& context_;
   ReservationKeeper& reservations_;
   std::shared_ptr<sched::Planner> planner_ = std::make_shared<sched::Planner>();  // shared with the worker
+  std::shared_ptr<Promoter> promoter_ = std::make_shared<Promoter>();             // likewise
   Pauses pause_;
   GroupAccess group_access_{context_, [this] { request(); }};
   Patience patience_;

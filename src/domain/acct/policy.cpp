@@ -18,7 +18,12 @@ struct Used {
   TimeS now;
 
   std::uint32_t jobs() const { return (running ? running->count() : 0) + (begun ? begun->jobs : 0); }
-  std::uint64_t held(std::uint32_t id) const { return (running ? running->held(id) : 0) + (begun ? amount(begun->tres, id) : 0); }
+  std::uint64_t held(std::uint32_t id) const {
+    const std::uint64_t sum = (running ? running->held(id) : 0) + (begun ? amount(begun->tres, id) : 0);
+    if (id != tres_node || !running || !begun) return sum;
+    const auto is_in_both = [&](std::uint32_t node) { return running->has_node(node); };
+    return sum - static_cast<std::uint64_t>(std::ranges::count_if(std::views::keys(begun->nodes), is_in_both));
+  }
   std::uint64_t to_run_s(std::uint32_t id) const {
     return (running ? running->still_to_run_s(id, now) : 0) + (begun ? amount(begun->tres_run_s, id) : 0);
   }
@@ -214,11 +219,9 @@ void Policy::begin(const Claimant& job, std::int64_t remaining_s) {
   ++version_;
   const std::uint64_t seconds = counted_s(job, remaining_s, usage_factor(*books_, job));
   for (std::uint64_t key : scopes_of(*books_, job)) {
-    const RunningJobs* running = used_by(key).running;
     InUse& used = in_use_[key];
     ++used.jobs;
-    for (std::uint32_t node : job.nodes)
-      if (!running || !running->has_node(node)) ++used.nodes[node];
+    for (std::uint32_t node : job.nodes) ++used.nodes[node];
     for (const auto& [id, count] : job.tres) {
       if (id == tres_energy) continue;
       used.tres_run_s[id] += count * seconds;
@@ -326,6 +329,7 @@ std::vector<NodeLimit> Policy::node_limits(const Claimant& job) const {
     if (used.running) std::ranges::copy(std::views::keys(used.running->nodes()), std::back_inserter(limit.counted));
     if (used.begun) std::ranges::copy(std::views::keys(used.begun->nodes), std::back_inserter(limit.counted));
     std::ranges::sort(limit.counted);
+    limit.counted.erase(std::ranges::unique(limit.counted).begin(), limit.counted.end());
     if (!limit.counted.empty()) found.push_back(std::move(limit));
     return true;
   };

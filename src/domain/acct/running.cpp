@@ -55,7 +55,7 @@ void Running::update(const std::shared_ptr<const Books>& books, const Persistent
     counted.job = after;
     counted.claim = holder(*books_, *after, settings, partition_named(after->partition));
     counted.usage_factor = usage_factor(*books_, counted.claim);
-    for (const std::uint64_t scope : scopes_of(*books_, counted.claim)) by_scope_[scope].add(counted);
+    add_to_scopes(counted);
   });
   active_ = active;
 }
@@ -63,12 +63,33 @@ void Running::update(const std::shared_ptr<const Books>& books, const Persistent
 void Running::remove(std::uint32_t id) {
   const auto at = counted_.find(id);
   if (at == counted_.end()) return;
-  for (const std::uint64_t scope : scopes_of(*books_, at->second.claim)) {
+  remove_from_scopes(at->second);
+  counted_.erase(at);
+}
+
+void Running::add_to_scopes(const RunningJobs::Counted& counted) {
+  for (const std::uint64_t scope : scopes_of(*books_, counted.claim)) by_scope_[scope].add(counted);
+}
+
+void Running::remove_from_scopes(const RunningJobs::Counted& counted) {
+  for (const std::uint64_t scope : scopes_of(*books_, counted.claim)) {
     RunningJobs& jobs = by_scope_[scope];
-    jobs.remove(at->second);
+    jobs.remove(counted);
     if (jobs.count() == 0) by_scope_.erase(scope);
   }
-  counted_.erase(at);
+}
+
+Running::Without::~Without() {
+  for (const std::uint32_t id : removed_) running_.add_to_scopes(running_.counted_.find(id)->second);
+}
+
+void Running::Without::remove(JobId job) {
+  const auto at = running_.counted_.find(job.v);
+  if (at != running_.counted_.end() && removed_.insert(job.v).second) running_.remove_from_scopes(at->second);
+}
+
+void Running::Without::put_back(JobId job) {
+  if (removed_.erase(job.v) != 0) running_.add_to_scopes(running_.counted_.find(job.v)->second);
 }
 
 void Running::clear() {

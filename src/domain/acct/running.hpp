@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -22,6 +23,7 @@ namespace flurm::acct {
 class RunningJobs {
  public:
   std::uint32_t count() const { return static_cast<std::uint32_t>(jobs_.size()); }
+  bool has(JobId job) const { return jobs_.contains(job.v); }
   /// A node counts once, however many of them are on it.
   std::uint64_t held(std::uint32_t tres) const;
   bool has_node(std::uint32_t node) const { return nodes_.contains(node); }
@@ -52,6 +54,23 @@ class Running {
  public:
   using PartitionNamed = std::function<const model::Partition*(std::string_view)>;
 
+  /// While it exists, the jobs that it has removed count under no scope. update() must not be called meanwhile.
+  class Without {
+   public:
+    explicit Without(Running& running) : running_(running) {}
+    Without(const Without&) = delete;
+    Without& operator=(const Without&) = delete;
+    ~Without();
+
+    /// It ignores a job that does not count.
+    void remove(JobId job);
+    void put_back(JobId job);
+
+   private:
+    Running& running_;
+    std::set<std::uint32_t> removed_;
+  };
+
   Running() = default;
   Running(const Running&) = delete;
   Running& operator=(const Running&) = delete;
@@ -65,6 +84,8 @@ class Running {
 
  private:
   void remove(std::uint32_t id);
+  void add_to_scopes(const RunningJobs::Counted& counted);
+  void remove_from_scopes(const RunningJobs::Counted& counted);
 
   std::shared_ptr<const Books> books_;
   PersistentMap<model::Job> active_;

@@ -18,6 +18,7 @@
 #include "model/tres_words.hpp"
 #include "sched/types/extra_constraints.hpp"
 #include "sched/types/features.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/jobs/licenses.hpp"
 #include "state/reservations/reservations.hpp"
 #include "translate/mail_recipients.hpp"
@@ -189,6 +190,12 @@ class Checker {
                                        nullptr, job_.time_limit);
   }
 
+  /// apply() checks a submission again.
+  Result<void> check_budgets() {
+    return state::admit_to_budgets(state_, request_, job_.charged_to, partition_names(job_.partitions), nullptr,
+                                   job_.time_limit);
+  }
+
   Result<void> check_placement() {
     if (is_update_) return check_cpus_and_memory();
     model::JobRequest trial = trial_request();
@@ -289,6 +296,7 @@ constexpr auto kSteps = std::to_array<CheckStep>({
     {&Checker::shorten_texts, OnUpdate::never},
     {&Checker::check_extra_length, OnUpdate::always},
     {&Checker::check_submit_limits, OnUpdate::never},  // apply() calls it for each record, without that one's own count
+    {&Checker::check_budgets, OnUpdate::never},        // An updated job that its budgets do not cover stays pending.
     {&Checker::check_placement, OnUpdate::if_resized},
     {&Checker::check_dependencies, OnUpdate::if_dependency_named},
 });

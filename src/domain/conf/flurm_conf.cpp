@@ -96,12 +96,7 @@ Result<void> backfill_order(std::string_view value, FlurmConf& out) {
 }
 
 /// For keys whose default is in days, where nobody means the minutes that a bare number stands for in --time.
-Result<std::uint32_t> parse_long_time_s(std::string_view value) {
-  if (value != "0" && !value.empty() && value.find_first_not_of("0123456789") == value.npos)
-    return fail(Errc::einval, "'{0}' has no unit; write {0}-0 for days, {0}:00:00 for hours, or {0}:00 for minutes",
-                value);
-  return parse_time_s(value);
-}
+Result<std::uint32_t> parse_long_time_s(std::string_view value) { return parse_time_with_unit_s(value, true); }
 
 template <std::uint32_t model::BackfillPolicy::* seconds, auto parse = parse_time_s>
 Result<void> backfill_time(std::string_view value, FlurmConf& out) {
@@ -148,6 +143,20 @@ Result<std::string> one_word_of(std::string_view allowed, std::string_view value
 Result<void> shard_placement(std::string_view value, FlurmConf& out) {
   FLURM_TRY(const std::string word, one_word_of("first, pack", value));
   out.backfill.packs_shards = word == "pack";
+  return {};
+}
+
+/// A site with one QOS for each lab lists them all, and a job gets those of its association.
+Result<void> default_qos_list(std::string_view value, FlurmConf& out) {
+  constexpr std::size_t kNamesMax = 1000;
+  const std::string list = lower(value);
+  const std::vector<std::string_view> names = split_list(list);
+  if (names.size() > kNamesMax) return fail(Errc::einval, "{} QOS; allowed: at most {}", names.size(), kNamesMax);
+  out.default_qos_list.clear();
+  for (const std::string_view name : names) {
+    if (std::ranges::count(names, name) > 1) return fail(Errc::einval, "QOS {} is listed twice", name);
+    out.default_qos_list.append(out.default_qos_list.empty() ? "" : ",").append(name);
+  }
   return {};
 }
 
@@ -261,6 +270,8 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s, parse_long_time_s>}, {}, cluster},
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}, cluster},
       {{.name = "ShardPlacement", .custom = shard_placement}, {}, cluster},
+      {{.name = "DefaultQOSList", .custom = default_qos_list}, "FLURM_DEFAULT_QOS_LIST", cluster},
+      {{.name = "RequestAdvice", .field = &C::request_advice}, {}, cluster},
       {{.name = "RetryDefault", .custom = retry_rule<parse_retry_default, &RetryRules::defaults>}, {}, cluster_list},
       {{.name = "RetryMax", .custom = retry_rule<parse_retry_maximum, &RetryRules::maxima>}, {}, cluster_list},
       {{.name = "RetryKeepNodesTime", .custom = keep_nodes_time}, {}, cluster},

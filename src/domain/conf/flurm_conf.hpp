@@ -50,6 +50,8 @@ struct FlurmConf {
 
   DailyWindow power_save_window;  ///< when idle nodes are powered down, in local time
   model::BackfillPolicy backfill;
+  std::string default_qos_list;  ///< for jobs without --qos, such as "own,borrow"; empty: the association's default
+  bool request_advice = false;   ///< sbatch says when recent runs used under half of their memory or time
   RetryRules retry_rules;
   RecoveryPolicy recovery_policy;
   LuaOptions lua;

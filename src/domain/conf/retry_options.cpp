@@ -37,30 +37,19 @@ Result<void> set_retry_on(std::string_view value, RetryOptions& out) {
 
 template <std::optional<std::uint16_t> RetryOptions::* percent>
 Result<void> set_retry_factor(std::string_view value, RetryOptions& out) {
-  const bool is_plain =
-      (value.ends_with('x') || value.ends_with('X')) && value.find_first_not_of("0123456789.") == value.size() - 1;
-  const double factor = is_plain ? parse_decimal(value.substr(0, value.size() - 1)).value_or(0) : 0;
-  if (factor < 1 || factor > 100)
-    return fail(Errc::einval, "'{}' is not allowed; allowed: a factor from 1x to 100x, such as 1.5x", value);
-  out.*percent = static_cast<std::uint16_t>(std::lround(factor * 100));
+  FLURM_TRY(out.*percent, parse_factor_percent(value));
   return {};
 }
 
 Result<void> set_retry_exit(std::string_view value, RetryOptions& out) {
-  constexpr std::uint32_t kExitCodeMax = 255;
-  const bool is_plain = value.find_first_not_of("0123456789,-") == value.npos;
-  const auto codes = model::TaskSet::parse(value, kExitCodeMax);
-  if (!is_plain || !codes || codes->empty() || codes->contains(0))
-    return fail(Errc::einval, "'{}' is not allowed; allowed: exit codes from 1 to 255, such as 75,130-143", value);
+  FLURM_TRY_VOID(parse_exit_codes(value));
   out.exit_codes = value;
   return {};
 }
 
 Result<void> set_retry_delay(std::string_view value, RetryOptions& out) {
   constexpr std::uint32_t kDelayMaxS = 7 * 24 * 3600;
-  if (value != "0" && value.find_first_not_of("0123456789") == value.npos)
-    return fail(Errc::einval, "'{0}' has no unit; write 0:{0} for seconds, or {0}:00 for minutes", value);
-  FLURM_TRY(out.delay_s, parse_time_s(value));
+  FLURM_TRY(out.delay_s, parse_time_with_unit_s(value));
   if (out.delay_s > kDelayMaxS) return fail(Errc::einval, "'{}' is longer than 7 days", value);
   return {};
 }
@@ -247,6 +236,24 @@ Result<RetryRule> parse_retry_rule(std::string_view text) {
 }
 
 }  // namespace
+
+Result<std::uint16_t> parse_factor_percent(std::string_view value) {
+  const bool is_plain =
+      (value.ends_with('x') || value.ends_with('X')) && value.find_first_not_of("0123456789.") == value.size() - 1;
+  const double factor = is_plain ? parse_decimal(value.substr(0, value.size() - 1)).value_or(0) : 0;
+  if (factor < 1 || factor > 100)
+    return fail(Errc::einval, "'{}' is not allowed; allowed: a factor from 1x to 100x, such as 1.5x", value);
+  return static_cast<std::uint16_t>(std::lround(factor * 100));
+}
+
+Result<model::TaskSet> parse_exit_codes(std::string_view value) {
+  constexpr std::uint32_t kExitCodeMax = 255;
+  const bool is_plain = value.find_first_not_of("0123456789,-") == value.npos;
+  auto codes = model::TaskSet::parse(value, kExitCodeMax);
+  if (!is_plain || !codes || codes->empty() || codes->contains(0))
+    return fail(Errc::einval, "'{}' is not allowed; allowed: exit codes from 1 to 255, such as 75,130-143", value);
+  return codes;
+}
 
 void RetryOptions::complete_with(const RetryOptions& other) {
   if (!count) count = other.count;

@@ -8,6 +8,7 @@
 
 #include "base/result.hpp"
 #include "model/attempt.hpp"
+#include "model/task_set.hpp"
 
 namespace flurm::conf {
 
@@ -26,6 +27,11 @@ struct RetryOptions {
   /// Takes from `other` what is not set here.
   void complete_with(const RetryOptions& other);
 };
+
+/// "1.5x" gives 150. Errors: einval.
+Result<std::uint16_t> parse_factor_percent(std::string_view value);
+/// "75,130-143". Errors: einval.
+Result<model::TaskSet> parse_exit_codes(std::string_view value);
 
 /// Reads the #FLURM lines before the script's first command. Errors: einval, with the line and what is wrong.
 Result<RetryOptions> read_retry_directives(std::string_view script);

@@ -40,7 +40,7 @@ constexpr Harmless kHarmlessValues[] = {
     {"a host, or a list of nodes that need not exist yet",
      "*Host,*Addr,*Nodes,NodeHostname,BackupController,ControlMachine,Controllers,SlurmAddress,HttpUrl,MailDomain"},
     {"a name that only the name service or accounting knows",
-     "*User,*Users,*Groups,*Accounts,*Qos,AllowUserBoot,WaivedSettings"},
+     "*User,*Users,*Groups,*Accounts,*Qos,AllowUserBoot,DefaultQOSList,WaivedSettings"},
     {"a name, a secret or a text that the site chooses",
      "*Name,*Pass,*Exclude,Cookie,NodeSet,Feature,Features,GresTypes,Type,Licenses,Reason,Topology,resource,topic,"
      "topic_job_start,userclaimfield,Directive,MutuallyExclusive,DisableHooks,PMIxEnv,SysfsInterfaces,options,"

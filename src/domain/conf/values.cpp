@@ -90,6 +90,13 @@ Result<std::uint32_t> parse_time_s(std::string_view text) {
   return static_cast<std::uint32_t>(seconds);
 }
 
+Result<std::uint32_t> parse_time_with_unit_s(std::string_view text, bool is_long) {
+  if (text == "0" || text.empty() || text.find_first_not_of("0123456789") != text.npos) return parse_time_s(text);
+  if (is_long)
+    return fail(Errc::einval, "'{0}' has no unit; write {0}-0 for days, {0}:00:00 for hours, or {0}:00 for minutes", text);
+  return fail(Errc::einval, "'{0}' has no unit; write 0:{0} for seconds, or {0}:00 for minutes", text);
+}
+
 std::string time_text(std::uint32_t seconds) {
   if (seconds == kInfinite32) return "UNLIMITED";
   const std::string clock = fmt::format("{:02}:{:02}:{:02}", seconds / 3600 % 24, seconds / 60 % 60, seconds % 60);

@@ -25,6 +25,8 @@ Result<bool> parse_bool(std::string_view text);
 /// Minutes, minutes:seconds, hours:minutes:seconds, days-hours[:minutes[:seconds]], or INFINITE (kInfinite32).
 /// Returns seconds.
 Result<std::uint32_t> parse_time_s(std::string_view text);
+/// The same, but a bare number other than 0 is an error. `is_long`: its message suggests days and hours, not seconds.
+Result<std::uint32_t> parse_time_with_unit_s(std::string_view text, bool is_long = false);
 /// The way back: "1-02:03:04", without days "02:03:04"; "UNLIMITED".
 std::string time_text(std::uint32_t seconds);
 /// As parse_time_s(), in minutes, rounded up.

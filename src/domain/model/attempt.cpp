@@ -36,6 +36,10 @@ void fields(codec::Archive& ar, Attempt& a) {
   ar("preempted_by", a.preempted_by, codec::since(kSafeDefaults));
   ar("suspended_s", a.suspended_s, codec::since(kSafeDefaults));
   ar("gpus", a.gpus, codec::since(kSafeDefaults));
+  ar("sequel", a.sequel, codec::since(kSafeDefaults));
+  // Earlier formats have only the text.
+  if (ar.fills() && ar.version() < kSafeDefaults && !a.decision.empty())
+    a.sequel = a.decision.starts_with("Retry ") ? Sequel::retried : Sequel::not_retried;
 }
 
 void fields(codec::Archive& ar, IdleGpus& idle) {

@@ -17,6 +17,8 @@ namespace flurm::model {
 
 /// In place of a signal in a wait status: the low bits of ESLURMD_IO_ERROR.
 inline constexpr std::uint32_t kCannotOpenStreams = 53;
+/// The wait status of `exit 1`.
+inline constexpr std::uint32_t kExitedWithOne = 1 << 8;
 
 /// The numbers are stored, so only append.
 enum class Outcome : std::uint8_t {
@@ -42,6 +44,16 @@ namespace retry_on {
 inline constexpr std::uint8_t node = 1, stall = 2, oom = 4, timeout = 8, error = 16, all = 31;
 }
 
+/// What followed a run. The numbers are stored, so only append.
+enum class Sequel : std::uint8_t {
+  none,  ///< nothing was decided
+  retried,
+  continued,
+  not_retried,
+  not_continued,
+  superseded,  ///< it succeeded, but the job was requeued and did not run again
+};
+
 struct Attempt {
   std::uint64_t number = 0;  ///< grows in the order of recording
   JobId job, array_job;
@@ -58,6 +70,7 @@ struct Attempt {
   JobId preempted_by;            ///< 0: it was not preempted, or the job is not known
   std::int64_t suspended_s = 0;  ///< between `start` and `end`
   std::string gpus{};            ///< the devices that it had; empty: none, or they are not known
+  Sequel sequel = Sequel::none;  ///< which `decision` describes
 
   /// As sacct's Elapsed.
   std::int64_t run_s() const { return end - start - suspended_s; }

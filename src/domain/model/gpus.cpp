@@ -27,6 +27,10 @@ GpuNumbers gpu_numbers(std::span<const GresShare> held) {
   return gpus;
 }
 
+bool has_unit(std::span<const GresShare> held, std::uint32_t gpu) {
+  return gpu == kWholeNode || std::ranges::binary_search(gpu_numbers(held), gpu);
+}
+
 GpuNumbers gpus_out_of_service(const Node& node) {
   GpuNumbers gpus;
   if (!node.health) return gpus;

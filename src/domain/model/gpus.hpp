@@ -23,6 +23,9 @@ std::vector<std::string> gpu_types(std::string_view kinds, const Node& node);
 /// The GPUs of which `held`, on one node, has the whole or a share.
 GpuNumbers gpu_numbers(std::span<const GresShare> held);
 
+/// Whether `held` includes this unit of its node, which is a GPU or kWholeNode.
+bool has_unit(std::span<const GresShare> held, std::uint32_t gpu);
+
 /// Those that are drained or in quarantine.
 GpuNumbers gpus_out_of_service(const Node& node);
 

@@ -287,8 +287,12 @@ void progress_fields(codec::Archive& ar, Job& job);
 /// Pending, and neither held nor waiting for a dependency.
 inline bool is_released(const Job& job) { return job.state.pending() && job.priority != 0 && job.dependencies.empty(); }
 
-/// It waits for a replacement of a failed node, and other jobs cannot have what is left of its last run.
-inline bool keeps_nodes(const Job& job) { return job.recovery && job.recovery->kept.until && is_released(job); }
+/// Other jobs cannot have the sound nodes of its last run. That begins while it completes, as they become free.
+inline bool withholds_nodes(const Job& job) {
+  return job.recovery && job.recovery->kept.until && (job.state.completing() || is_released(job));
+}
+/// It does so while it waits for a replacement of the failed node.
+inline bool keeps_nodes(const Job& job) { return withholds_nodes(job) && is_released(job); }
 
 /// "12", "12_3", or "12_[4-9]" for the pending tasks of an array.
 std::string record_name(const Job& job);

@@ -15,6 +15,10 @@ std::string_view event_name(NodeHealth::Event::Kind kind) {
   return kNames[index < kNames.size() ? index : 0];
 }
 
+bool NodeHealth::has_quarantined_gpu() const {
+  return std::ranges::count(gpus, Stage::quarantined, &GpuHealth::stage) != 0;
+}
+
 const GpuHealth* NodeHealth::find_gpu(std::uint32_t number) const {
   const auto found = std::ranges::find(gpus, number, &GpuHealth::number);
   return found == gpus.end() ? nullptr : &*found;

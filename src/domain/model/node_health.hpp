@@ -76,6 +76,8 @@ struct NodeHealth : UnitHealth {
   const GpuHealth* find_gpu(std::uint32_t number) const;
   /// Adds its record if there is none, which moves the others.
   GpuHealth& edit_gpu(std::uint32_t number);
+  /// One that the next check can put back into service.
+  bool has_quarantined_gpu() const;
 };
 
 /// The word of the API and the log.

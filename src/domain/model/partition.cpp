@@ -206,6 +206,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("digest", s.digest, codec::since(17));
   ar("resources", s.resources, codec::since(19));
   ar("node_epilog", s.node_epilog, codec::since(kSafeDefaults));
+  ar("records_recent_use", s.records_recent_use, codec::since(kSafeDefaults));
 }
 
 void fields(codec::Archive& ar, NodeSet& set) {

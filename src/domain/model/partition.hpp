@@ -201,6 +201,7 @@ struct Settings {
   bool ranks_by_topology = false;  // SwitchAsNodeRank or BlockAsNodeRank
   std::uint32_t digest = 0;        // of the configuration before any change with scontrol; 0: unknown
   std::vector<ResourceHierarchy> resources;  // resources.yaml
+  bool records_recent_use = false;           // RequestAdvice
   bool operator==(const Settings&) const = default;
 };
 

@@ -26,6 +26,8 @@ class TaskSet {
   /// From sbatch's text, "0-9:2,20" (the "%N" throttle already removed). Errors: invalid_array when the text is not
   /// of that form or a number exceeds `max_task`.
   static Result<TaskSet> parse(std::string_view text, std::uint32_t max_task);
+  /// `numbers` are in ascending order, each once.
+  static TaskSet from_sorted(const std::vector<std::uint32_t>& numbers);
 
   bool empty() const { return ranges_.empty(); }
   std::uint32_t count() const;
@@ -50,7 +52,6 @@ class TaskSet {
 
  private:
   std::vector<std::uint32_t> numbers() const;
-  static TaskSet from_sorted(const std::vector<std::uint32_t>& numbers);
 
   std::vector<Range> ranges_;  // each begins after the last task of the one before
 };

@@ -58,6 +58,8 @@ enum class Action : std::uint8_t {
   // Accounting.
   view_shares,
   view_usage,
+  view_budget,
+  manage_budgets,
   view_users,
   view_accounts,
   view_transactions,

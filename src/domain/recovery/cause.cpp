@@ -15,8 +15,7 @@ bool is_named(const model::Job& job, Outcome outcome) {
     return false;
   if (outcome == Outcome::idle_gpus) return true;
   const model::JobRequest& request = *job.request;
-  return !request.recovery_only_reports &&
-         (request.retry_count != 0 || request.continue_count != 0 || request.stall_timeout_s != 0);
+  return !request.recovery_only_reports && (may_run_again(request) || request.stall_timeout_s != 0);
 }
 
 }  // namespace
@@ -56,7 +55,8 @@ Outcome named_cause(const model::Job& job, Outcome outcome) { return is_named(jo
 Outcome named_cause(const model::Job& job) { return named_cause(job, final_outcome(job)); }
 
 std::string_view granted_run(const model::Attempt* attempt) {
-  if (!attempt || attempt->decision.starts_with("Not ")) return {};
+  using enum model::Sequel;
+  if (!attempt || (attempt->sequel != retried && attempt->sequel != continued)) return {};
   return attempt->decision;
 }
 

@@ -80,8 +80,7 @@ class NodePlanner {
     } else if (!handle_suspect(node) && partition && node.usable() && !node.asleep() && !node.has(kRebootFlags) &&
                !is_postponed(node)) {
       const TimeS deadline = check_deadline(rule_, view_, node);
-      const bool has_gpu_to_check =
-          acts && std::ranges::count(health.gpus, Stage::quarantined, &model::GpuHealth::stage) != 0;
+      const bool has_gpu_to_check = acts && health.has_quarantined_gpu();
       if (!health.checked_at || has_gpu_to_check || deadline - view_.now <= rule_.period_s / 2)
         due_.push_back({deadline, &node, partition});
     }

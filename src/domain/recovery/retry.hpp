@@ -11,6 +11,16 @@ namespace flurm::recovery {
 /// A job that failed after one of its steps ran out of memory has failed for that reason.
 model::Outcome final_outcome(const model::Job& job);
 
+inline bool may_run_again(const model::JobRequest& request) {
+  return request.retry_count != 0 || request.continue_count != 0;
+}
+
+/// The next run appends to the output, which may say why the last one failed, unless --open-mode says otherwise.
+inline void keep_earlier_output(model::JobRequest& request) {
+  constexpr std::uint8_t kAppend = 1;
+  if (request.open_mode == 0) request.open_mode = kAppend;
+}
+
 /// Whether --retry-on covers the outcome.
 bool retries_on(const model::JobRequest& request, model::Outcome outcome);
 /// Whether --retry-exit covers the wait status of the job's run. A signal counts as 128 plus its number, as in a shell.

@@ -1,2 +1,2 @@
 # The planner: an immutable view of the cluster in, decisions out.
-flurm_library(NAME sched PURE DEPS base model acct TEST_EXTERNAL rapidcheck_gtest)
+flurm_library(NAME sched PURE DEPS base model acct budget TEST_EXTERNAL rapidcheck_gtest)

@@ -7,6 +7,7 @@
 #include "model/tres.hpp"
 #include "recovery/retry.hpp"
 #include "simulator/scenario.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/nodes/node_health.hpp"
 
 namespace flurm::simulator {
@@ -70,7 +71,25 @@ void Executor::reject(std::size_t index, const Error& error) {
   outcome.fate = Fate::rejected;
   outcome.reason = error.code == Errc::accounting_policy ? error.text : errc_text(error.code);
   if (error.code == Errc::error_on_desc_to_record_copy) outcome.reason = "MaxJobCount";
+  // A limit's reason is its name. A budget's is a sentence with amounts, which would differ from job to job.
+  outcome.met_budget = error.code == Errc::accounting_policy && error.text.contains("budget");
+  if (outcome.met_budget) outcome.reason = "budget";
   ++finished_;
+}
+
+void Executor::count_promotion(const model::Job& job) {
+  if (const auto found = tracked_.find(key_of(job)); found != tracked_.end())
+    ++outcome_.jobs[found->second.index].promotions;
+}
+
+void Executor::note_budget_hold(const model::Job& job) {
+  if (!state_.budgets || acct::limit_reason_name(static_cast<std::uint32_t>(job.reason)).empty()) return;
+  if (const auto quotes = state::quote_request(state_, job, state_.now); !budget::worst_shortfall(quotes)) return;
+  const JobKey key = key_of(job);
+  const bool has_tasks = job.array && key.second == kNoVal32;
+  const auto end = tracked_.upper_bound(key);
+  for (auto at = tracked_.lower_bound(has_tasks ? JobKey(key.first, 0) : key); at != end; ++at)
+    if (!has_tasks || job.array->pending.contains(at->first.second)) outcome_.jobs[at->second.index].met_budget = true;
 }
 
 bool Executor::follow() {

@@ -19,6 +19,10 @@ class Executor {
   void track(std::size_t index, JobKey key);
   void reject(std::size_t index, const Error& error);
 
+  void count_promotion(const model::Job& job);
+  /// Call it for a pending job whose reason may have changed.
+  void note_budget_hold(const model::Job& job);
+
   /// Call it after each command that can start, suspend or end jobs. Returns whether one did.
   bool follow();
   /// Completes the jobs whose run time is over. Returns whether others have reached their time limit or grace time.

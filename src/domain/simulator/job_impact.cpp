@@ -12,6 +12,7 @@
 #include "acct/policy.hpp"
 #include "acct/qos_list.hpp"
 #include "base/words.hpp"
+#include "model/run_length.hpp"
 #include "simulator/live_queue.hpp"
 #include "simulator/scenario.hpp"
 #include "state/accounting/accounting.hpp"
@@ -129,10 +130,8 @@ std::string effect_on_running(const model::Job& job, const state::ClusterState& 
   const model::Partition *old = before.partition(job.partition), *partition = after.partition(job.partition);
   if (!old) return "";
   if (!partition) return fmt::format("continues, but partition {} is removed", job.partition);
-  const auto over_time = [](const model::Partition& of, const model::Settings& settings) {
-    return of.over_time_limit == kNoVal16 ? settings.over_time_limit : of.over_time_limit;
-  };
-  if (job.end_time <= after.now && over_time(*partition, after.settings) < over_time(*old, before.settings))
+  if (job.end_time <= after.now &&
+      model::over_time_minutes(after.settings, partition) < model::over_time_minutes(before.settings, old))
     return "is past its time limit, and OverTimeLimit is reduced";
   for (const model::NodeShare& share : job.allocation->shares) {
     const model::NodeConfig& node = after.node(share.node)->config;

@@ -18,7 +18,8 @@ struct JobOutcome {
   TimeS start, end;         ///< of its last run
   std::int64_t run_s = 0;   ///< of its last run, without suspensions
   std::int64_t wait_s = 0;  ///< eligible and pending, before all of its runs
-  std::uint32_t preemptions = 0;
+  std::uint32_t preemptions = 0, promotions = 0;
+  bool met_budget = false;  ///< A budget kept it pending, or rejected it.
 
   bool has_run() const { return fate == Fate::completed || fate == Fate::cut_short; }
 };

@@ -3,14 +3,17 @@
 
 #include <algorithm>
 
+#include "budget/ledger.hpp"
 #include "model/priority.hpp"
 #include "simulator/executor.hpp"
 #include "simulator/node_keeper.hpp"
+#include "simulator/timed_rules.hpp"
 #include "state/accounting/usage.hpp"
 #include "state/preemption/turns.hpp"
 #include "state/reservations/reservations.hpp"
 #include "translate/calendar.hpp"
 #include "translate/plan_parts.hpp"
+#include "translate/promoter.hpp"
 #include "translate/scheduler_view.hpp"
 
 namespace flurm::simulator {
@@ -30,7 +33,8 @@ class Replay {
         observer_(observer),
         limits_(ctld::scheduler_limits(*scenario.config, scenario.policy)),
         faults_(scenario.faults),
-        submitter_(state_, *scenario.config, planner_, faults_ ? scenario.retry_rules : conf::RetryRules()),
+        submitter_(state_, *scenario.config, planner_, faults_ ? scenario.retry_rules : conf::RetryRules(),
+                   scenario.default_qos_list),
         executor_(state_, jobs, faults_ ? &*faults_ : nullptr),
         keeper_(state_, scenario, faults_ ? &*faults_ : nullptr) {}
 
@@ -59,7 +63,9 @@ class Replay {
       executor_.follow();
       schedule_all();
     }
-    watch_begin_times();
+    watch_pending_jobs();
+    if (next_renewal_ <= now) next_renewal_ = first_renewal();
+    if (observer_.on_state) observer_.on_state(state_);
     for (const auto& [index, key] : submitted) {
       const model::Job* job = state_.pending.find(key.first.v);
       if (observer_.on_waiting && job && jobs_[index].eligible <= now &&
@@ -108,12 +114,27 @@ class Replay {
 
   /// A start lets another job start only by a dependency or by preemption.
   void schedule_all() {
+    if (state_.pending.empty()) promote();
     while (!state_.pending.empty() && schedule(false) && (state_.settings.preempt.enabled() || had_dependent_jobs_)) {
     }
   }
 
+  void promote() {
+    for (const sched::Promotion& each : promoter_.promote(state_, state_.now))
+      executor_.count_promotion(*state_.job(each.job));
+  }
+
+  TimeS first_renewal() const {
+    TimeS first = kNever;
+    if (!state_.budgets) return first;
+    for (const auto& [key, budget] : state_.budgets->budgets())
+      if (const TimeS renewal = budget->at(state_.now).renews_at()) first = std::min(first, renewal);
+    return first;
+  }
+
   /// Returns whether a job was started or preempted.
   bool schedule(bool reports_starts) {
+    promote();
     limits_.report_starts = reports_starts;
     limits_.backfills_now = reports_starts || state_.now >= next_backfill_;
     had_dependent_jobs_ = !state_.dependent.empty();
@@ -130,12 +151,16 @@ class Replay {
     return executor_.follow();
   }
 
-  /// A requeue sets one, too.
-  void watch_begin_times() {
+  /// A requeue sets a begin time, too.
+  void watch_pending_jobs() {
     begin_times_.erase(begin_times_.begin(), begin_times_.upper_bound(state_.now));
-    PersistentMap<model::Job>::diff(watched_, state_.pending, [&](std::uint64_t, const auto&, const auto& job) {
+    PersistentMap<model::Job>::diff(watched_, state_.pending, [&](std::uint64_t, const auto& old, const auto& job) {
+      // An empty budget has added its QOS after the last pass.
+      if (job && job->qos_by_operator && (!old || old->request->qos_list != job->request->qos_list))
+        begin_times_.insert(state_.now + 1);
       if (job && job->request->begin_time > state_.now) begin_times_.insert(job->request->begin_time);
       if (job) watch_pause(model::retry_paused_until(*job));
+      if (job) executor_.note_budget_hold(*job);
     });
     watched_ = state_.pending;
     PersistentMap<model::UserFailures>::diff(watched_users_, state_.user_failures,
@@ -159,9 +184,8 @@ class Replay {
   /// Whether a pending job can become able to start between the other events: by PreemptExemptTime, limits on
   /// running minutes, accrual, delayed dependencies, floating reservations, or reservations that depend on age.
   bool needs_polling() const {
-    const model::Settings& settings = state_.settings;
-    return settings.preempt.enabled() || settings.enforce & enforce_flag::limits || !state_.timed.empty() ||
-           !state_.reservations.empty() || limits_.options.bf_min_age_reserve != 0;
+    return has_timed_rules_ || !state_.timed.empty() || !state_.reservations.empty() ||
+           limits_.options.bf_min_age_reserve != 0;
   }
 
   TimeS next_periodic_event() const {
@@ -182,6 +206,8 @@ class Replay {
   TimeS next_event() const {
     TimeS next = std::min(executor_.next_event(), next_periodic_event());
     next = std::min(next, keeper_.next_event().value_or(kNever));
+    next = std::min(next, next_renewal_);
+    if (const TimeS test = promoter_.next_test()) next = std::min(next, std::max(test, state_.now + kMinuteS));
     if (is_backfill_owed_ && next_backfill_ > state_.now) next = std::min(next, next_backfill_);
     if (submitted_ < jobs_.size()) next = std::min(next, jobs_[submitted_].submit);
     if (!begin_times_.empty()) next = std::min(next, *begin_times_.begin());
@@ -198,12 +224,14 @@ class Replay {
   const Observer& observer_;
   sched::Limits limits_;
   sched::Planner planner_;
+  ctld::Promoter promoter_;
   std::optional<Faults> faults_;
   Submitter submitter_;
   Executor executor_;
   NodeKeeper keeper_;
+  const bool has_timed_rules_ = has_timed_rules(state_);
   std::size_t submitted_ = 0;
-  TimeS last_tick_, next_backfill_;
+  TimeS last_tick_, next_backfill_, next_renewal_;
   bool is_backfill_owed_ = false, had_dependent_jobs_ = false;
   PersistentMap<model::Job> watched_;
   PersistentMap<model::UserFailures> watched_users_;

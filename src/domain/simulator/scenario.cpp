@@ -5,6 +5,7 @@
 
 #include "acct/policy.hpp"
 #include "base/hostlist.hpp"
+#include "budget/terms_text.hpp"
 #include "conf/node_gres.hpp"
 #include "model/priority.hpp"
 #include "model/tres.hpp"
@@ -67,6 +68,8 @@ void note_submission_settings(const Scenario& scenario, const std::vector<worklo
   const conf::Config& config = *scenario.config;
   if (!config.job_submit_plugins.empty())
     notes.emplace_back("JobSubmitPlugins are not run. Recorded jobs already include their changes.");
+  if (!scenario.default_qos_list.empty())
+    notes.emplace_back("DefaultQOSList applies to jobs whose recorded QOS is in that list or is their default QOS.");
   if (config.mcs_plugin == "mcs/group") notes.emplace_back("Groups are unknown, so mcs/group does not separate users.");
   if (config.gres_plugins.empty()) return;
   if (std::ranges::all_of(jobs, [](const workload::Job& job) { return job.request.gres.empty(); }))
@@ -173,6 +176,20 @@ void note_extended_limits(const state::ClusterState& state, workload::Workload& 
         fmt::format("Jobs that ran with a limit above MaxTime ({}, first {}) are submitted with MaxTime and extended "
                     "at their start.",
                     extended.count, extended.first));
+}
+
+Result<void> add_budgets(state::ClusterState& state, const workload::ListedBudgets& budgets, workload::Notes& notes) {
+  if (budgets.empty()) return {};
+  auto change = std::make_shared<budget::Change>();
+  for (const auto& [key, listed] : budgets) {
+    budget::Terms& terms = change->put.emplace_back(listed.terms);
+    budget::fill_beginnings(terms, nullptr, state.now);
+    FLURM_TRY_VOID(budget::check_names(terms, *state.books, state.settings.cluster_name));
+  }
+  FLURM_TRY_VOID(execute(state, state::ChangeBudgets{std::move(change)}));
+  notes.emplace_back(
+      "Grants are unused when the first job is submitted. A budget limits no job before its first From date.");
+  return {};
 }
 
 Result<void> add_reservations(state::ClusterState& state, const std::vector<workload::Reservation>& reservations,

@@ -9,6 +9,7 @@
 #include "simulator/faults.hpp"
 #include "state/cluster_state.hpp"
 #include "state/command.hpp"
+#include "workload/budget_lines.hpp"
 #include "workload/reservations.hpp"
 
 namespace flurm::simulator {
@@ -22,6 +23,7 @@ struct Scenario {
   conf::RecoveryPolicy recovery_policy{};
   conf::RetryRules retry_rules{};  ///< only with faults
   std::optional<Faults> faults{};
+  std::string default_qos_list{};
 };
 
 /// Applies a command at the state's time. Errors: its refusal.
@@ -40,6 +42,9 @@ Result<state::ClusterState> idle_cluster(const Scenario& scenario, acct::Books b
 /// A recorded job that ran with a limit above its partition's MaxTime was extended by an operator. It is given MaxTime
 /// until it starts.
 void note_extended_limits(const state::ClusterState& state, workload::Workload& workload);
+
+/// The budgets are unused when the simulation begins. Errors: einval, invalid_account, invalid_qos.
+Result<void> add_budgets(state::ClusterState& state, const workload::ListedBudgets& budgets, workload::Notes& notes);
 
 /// They admit any job that names them. Errors: invalid_node_name.
 Result<void> add_reservations(state::ClusterState& state, const std::vector<workload::Reservation>& reservations,

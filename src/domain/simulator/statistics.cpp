@@ -224,6 +224,8 @@ class Summarizer {
     for (std::size_t i = 0; i < jobs_.size(); ++i) {
       const JobOutcome& job = outcome.jobs[i];
       out.preempted += job.preemptions != 0;
+      out.promoted += job.promotions != 0;
+      (job.fate == Fate::rejected ? out.rejected_by_budget : out.held_by_budget) += job.met_budget;
       if (job.has_run()) spread(out.pending, job.start - job.wait_s, job.start, 1);
       if (job.fate == Fate::rejected) out.rejected[job.reason].add(jobs_[i].id);
       if (job.fate == Fate::never_started) out.never_started[job.reason].add(jobs_[i].id);

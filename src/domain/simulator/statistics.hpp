@@ -42,7 +42,7 @@ struct Breakdown {
 
 struct ScenarioTotals {
   workload::Tallies rejected, never_started, cut_short;
-  std::size_t preempted = 0;
+  std::size_t preempted = 0, promoted = 0, held_by_budget = 0, rejected_by_budget = 0;
   std::optional<double> gpu_utilization;
   double gpus_idle_while_wanted = 0;  ///< share of the GPU time that was idle while pending jobs requested it
   std::vector<double> utilization, gpus_allocated, pending;  ///< means over equal parts of the period

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
+#include "admission/default_qos.hpp"
 #include "admission/validate.hpp"
 #include "base/slurm_releases.hpp"
+#include "base/words.hpp"
 #include "recovery/options.hpp"
 #include "simulator/scenario.hpp"
 #include "translate/mcs.hpp"
@@ -68,9 +70,23 @@ std::span<const workload::Job> first_submission(std::span<const workload::Job> j
 }
 
 Submitter::Submitter(state::ClusterState& state, const conf::Config& config, sched::Planner& planner,
-                     conf::RetryRules retry_rules)
-    : state_(state), config_(config), planner_(planner), retry_rules_(std::move(retry_rules)) {
+                     conf::RetryRules retry_rules, std::string default_qos_list)
+    : state_(state),
+      config_(config),
+      planner_(planner),
+      retry_rules_(std::move(retry_rules)),
+      default_qos_list_(std::move(default_qos_list)) {
   for (const conf::NodeDef& node : config.nodes) threads_per_core_ = std::max(threads_per_core_, node.threads_per_core);
+}
+
+bool Submitter::may_be_default_qos(const workload::Request& request) const {
+  if (request.qos.empty() || std::ranges::count(split_names(default_qos_list_), request.qos) != 0) return true;
+  const acct::Books& books = *state_.books;
+  const std::string &cluster = state_.settings.cluster_name, user = conf::lower(request.user);
+  const acct::Assoc* assoc =
+      request.account.empty() ? books.default_assoc(cluster, user) : books.user_assoc(cluster, request.account, user);
+  const acct::Qos* usual = books.qos.find(state::qos_for(books, assoc, "").value_or(0));
+  return usual && usual->name == request.qos;
 }
 
 Result<state::SubmitJob> Submitter::validate(const workload::Job& job, std::size_t tasks) {
@@ -80,9 +96,14 @@ Result<state::SubmitJob> Submitter::validate(const workload::Job& job, std::size
   const ctld::Submitter from{.owner = {.name = conf::lower(request.user), .groups = ctld::mcs_rule(config_).groups},
                              .is_slurm_user = true,  // the recorded job has passed RootOnly
                              .version = wire::v24_11};
-  const auto check = [&](bool is_even) {
+  const auto check = [&](bool is_even) -> Result<state::SubmitJob> {
     wire::JobDesc desc = describe_job(job, tasks, is_even);
     desc.user_id = desc.group_id = uid;
+    if (!default_qos_list_.empty() && may_be_default_qos(request)) {
+      desc.qos.reset();
+      FLURM_TRY_VOID(ctld::apply_default_qos_list(state_, default_qos_list_, from, desc));
+      if (!desc.qos) desc.qos = unless_empty(request.qos);
+    }
     // These tasks stand for CPUs, so they must not take a core each.
     if (!is_even && config_.select_type_param & cr_bit::one_task_per_core) desc.ntasks_per_core = threads_per_core_;
     return ctld::validate_job(state_, config_, planner_, desc, from, ctld::Submission::batch, state_.now);

@@ -25,18 +25,21 @@ class Submitter {
  public:
   /// The arguments must outlive it.
   Submitter(state::ClusterState& state, const conf::Config& config, sched::Planner& planner,
-            conf::RetryRules retry_rules = {});
+            conf::RetryRules retry_rules = {}, std::string default_qos_list = {});
 
   /// Takes the result of first_submission(), and returns one key per job. Errors: what sbatch would get.
   Result<std::vector<JobKey>> submit(std::span<const workload::Job> jobs);
 
  private:
+  /// Accounting records only the QOS in which a job ran, not whether it requested that.
+  bool may_be_default_qos(const workload::Request& request) const;
   Result<state::SubmitJob> validate(const workload::Job& job, std::size_t tasks);
 
   state::ClusterState& state_;
   const conf::Config& config_;
   sched::Planner& planner_;
   conf::RetryRules retry_rules_;
+  std::string default_qos_list_;
   std::map<std::string, std::uint32_t> user_ids_{{"root", 0}};
   std::uint16_t threads_per_core_ = 1;
 };

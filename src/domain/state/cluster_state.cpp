@@ -4,9 +4,12 @@
 #include <algorithm>
 
 #include "acct/fields.hpp"
+#include "budget/ledger.hpp"
 #include "codec/archive.hpp"
 #include "codec/dump.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/idle_history.hpp"
+#include "state/accounting/recent_use.hpp"
 #include "state/format.hpp"
 #include "state/jobs/job_indexes.hpp"
 #include "state/jobs/job_purge.hpp"
@@ -100,6 +103,14 @@ void rebuild_indexes(ClusterState& state) {
     state.step_reports += report->about_step() ? 1 : 0;
     return true;
   });
+}
+
+/// A shared value that may be null.
+template <class T>
+void code_shared(codec::Archive& ar, const char* name, std::shared_ptr<const T>& shared, std::uint16_t first_format) {
+  std::optional<T> value = shared && !ar.fills() ? std::optional(*shared) : std::nullopt;
+  ar(name, codec::present_bool(value), codec::since(first_format));
+  if (ar.fills() && value) shared = std::make_shared<const T>(std::move(*value));
 }
 
 /// Shared values as a list.
@@ -265,6 +276,10 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("orphaned_usage", s.orphaned_usage, codec::since(model::kSafeDefaults));
   ar("barred_users", s.barred_users, codec::since(model::kSafeDefaults));
   ar("configuration", s.configuration, codec::since(model::kSafeDefaults));
+  code_shared(ar, "idle_history", s.idle_history, model::kSafeDefaults);
+  const auto recent_user = [](const RecentUse& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
+  ar("recent_use", Table<RecentUse>{s.recent_use, recent_user}, codec::since(model::kSafeDefaults));
+  code_shared(ar, "budgets", s.budgets, model::kSafeDefaults);
 }
 
 FLURM_DEFINE_SPECIAL_MEMBERS(ClusterState);

@@ -44,7 +44,14 @@
 #include "state/accounting/totals.hpp"
 #include "state/preemption/turn_watch.hpp"
 
+namespace flurm::budget {
+class Ledger;
+}
+
 namespace flurm::state {
+
+class IdleHistory;
+struct RecentUse;
 
 /// Effects of one job stand side by side under these keys. Two open effects never share the low half of their ids.
 constexpr std::uint64_t effect_key(const Effect& effect) {
@@ -128,6 +135,9 @@ struct ClusterState {
   PersistentMap<model::UserFailures> user_failures;  // by user id
   TimeS node_checks_since;                           // when NodeCheck was first used
   Goodput goodput;
+  std::shared_ptr<const IdleHistory> idle_history;  // null before the first sample
+  PersistentMap<RecentUse> recent_use;              // of jobs with the same user and name
+  std::shared_ptr<const budget::Ledger> budgets;    // null: there never were any
 
   // Of accounting: this cluster's part of the accounting daemon's books, and what has been used.
   std::shared_ptr<const acct::Books> books = std::make_shared<const acct::Books>();
@@ -160,7 +170,8 @@ struct ClusterState {
   PersistentMap<model::Job> timed;         // waiting ones that a tick has to look at: is_timed()
   PersistentMap<model::Job> buffered;      // jobs whose burst buffer is not complete
   PersistentMap<model::Job> stall_watched;  // running jobs with a stall timeout
-  PersistentMap<model::Job> keeping;       // waiting ones for which model::keeps_nodes() holds
+  PersistentMap<model::Job> keeping;       // jobs for which model::withholds_nodes() holds
+  PersistentMap<JobId> replacements;       // (replaced job << 32 | job); see state/jobs/replacement.hpp
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<ArrayCounts> array_counts;  // of those, by array job
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)

@@ -32,6 +32,10 @@
 #include "state/session.hpp"
 #include "state/cluster/sign_ins.hpp"
 
+namespace flurm::budget {
+struct Change;
+}
+
 namespace flurm::state {
 
 /// The cluster as its configuration files describe it. Jobs, and what nodes are used for, survive.
@@ -674,6 +678,30 @@ struct IdleGpusJudged {
   bool ends_job = false;
 };
 
+/// flurm budget, or the budgets of a file of flurm accounts apply: all of it, or nothing. Errors: budget::Ledger::change().
+struct ChangeBudgets {
+  std::shared_ptr<const budget::Change> change;
+};
+void fields(codec::Archive& ar, ChangeBudgets& command);
+
+/// Running jobs move to an earlier QOS of their lists. It was decided on an older state, so each is checked again.
+struct PromoteJobs {
+  struct Promotion {
+    JobId job;
+    std::uint32_t restart_count = 0;
+    std::uint32_t qos = 0;
+  };
+  std::vector<Promotion> promotions;
+};
+void fields(codec::Archive& ar, PromoteJobs& command);
+
+/// What the leader has found idle, and why.
+struct IdleSample;
+struct CountIdle {
+  std::shared_ptr<const IdleSample> sample;
+};
+void fields(codec::Archive& ar, CountIdle& command);
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -686,7 +714,7 @@ using CommandKinds =
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
                  RecordAction, ResetTime, MemoryReduced, RetryChecked, JobStalled, ActOnNodes, IdleGpusJudged,
                  BeginTerm, ContradictState, AcceptState, SetDatabase, SetBarredUsers, ChangeConfigFiles,
-                 SetRetryOptions, RerunJobs, UpdateGpus, RequestNodeCheck>;
+                 SetRetryOptions, RerunJobs, UpdateGpus, RequestNodeCheck, ChangeBudgets, PromoteJobs, CountIdle>;
 
 namespace detail {
 

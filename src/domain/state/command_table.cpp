@@ -97,6 +97,9 @@ constexpr std::array kCommandTable = {
     declare<RerunJobs>("RerunJobs", model::kSafeDefaults),
     declare<UpdateGpus>("UpdateGpus", model::kSafeDefaults),
     declare<RequestNodeCheck>("RequestNodeCheck", model::kSafeDefaults),
+    declare<ChangeBudgets>("ChangeBudgets", model::kSafeDefaults),
+    declare<PromoteJobs>("PromoteJobs", model::kSafeDefaults),
+    declare<CountIdle>("CountIdle", model::kSafeDefaults),
 };
 
 consteval bool declares_every_command() {

@@ -92,6 +92,9 @@ constexpr std::string_view kGoldenCommands = R"(
 79 RerunJobs 22
 80 UpdateGpus 22
 81 RequestNodeCheck 22
+82 ChangeBudgets 22
+83 PromoteJobs 22
+84 CountIdle 22
 )";
 
 constexpr std::size_t kReleasedCommands = 71;  // of 0.4.0

@@ -9,10 +9,12 @@
 #include "model/job_size.hpp"
 #include "recovery/retry.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/jobs/accrual.hpp"
 #include "state/jobs/burst_buffers.hpp"
 #include "state/jobs/cron.hpp"
 #include "state/jobs/partition_list.hpp"
+#include "state/jobs/replacement.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 #include "state/jobs/het_components.hpp"
 #include "state/jobs/job_indexes.hpp"
@@ -157,6 +159,7 @@ void put_job(ClusterState& state, Job job) {
   count_submitted(state, old, &job);
   count_in_totals(state, old, job);
   if (old && runs(*old) && !runs(job)) count_rest(state, *old, job.end_time ? job.end_time : state.now);
+  follow_budgets(state, old, job);
   auto shared = std::make_shared<const Job>(std::move(job));
   index_job(state, shared);
   if (shared->fed) state.unsettled.push_back(id);
@@ -183,6 +186,8 @@ void forget(ClusterState& state, const Job& job) {
   count_in_array(state, &job, nullptr);
   state.dependency_watch.changed(&job, nullptr);
   state.timed.erase(job.id.v);
+  state.replacements.erase(replacement_key(job));
+  forget_charges(state, job);
   state.jobs.erase(job.id.v);
   note_purged(state, job);
   state.dependencies_stale = true;
@@ -351,7 +356,7 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   job.next_step = 0;
   job.used = {};
   job.outcome = model::Outcome::none;
-  if (may_run_again(*job.request)) job.cancelled_by = kNoVal32;
+  if (recovery::may_run_again(*job.request)) job.cancelled_by = kNoVal32;
   if (job.recovery)
     job.recovery = model::Recovery{job.recovery->retries, job.recovery->avoided_nodes, job.recovery->continuations};
   job.started_by = model::StartedBy::unknown;

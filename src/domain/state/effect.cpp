@@ -55,6 +55,7 @@ auto mapping(LogCompletion& a, Stored& s) { return std::pair(std::tie(a.record),
 auto mapping(PowerChange& a, Stored& s) {
   return std::pair(std::tie(a.power_action, a.nodes), std::tie(s.host, s.text));
 }
+auto mapping(BudgetMail& a, Stored& s) { return std::pair(std::tie(a.account, a.tres), std::tie(s.host, s.text)); }
 auto mapping(RunReservationScripts& a, Stored& s) {
   return std::pair(std::tie(a.reservation, a.prolog, a.epilog), std::tie(s.text, s.op, s.flags));
 }

@@ -116,11 +116,16 @@ struct ReduceMemory {
 /// Checks the request of the job's retry (state/jobs/retries.hpp). The command RetryChecked closes it.
 struct CheckRetry {};
 
+/// Mails the coordinators of an account that its budget is nearly used up.
+struct BudgetMail {
+  std::string account, tres;
+};
+
 /// The position in this list is stored, so only append.
 using Action = std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient,
                             LaunchPrologs, ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode,
                             LogCompletion, ResumeNodes, SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep,
-                            RunReservationScripts, ReduceMemory, CheckRetry>;
+                            RunReservationScripts, ReduceMemory, CheckRetry, BudgetMail>;
 
 }  // namespace effect
 

@@ -297,6 +297,8 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   keeps_failed_tasks = 22,
   /// After a node failure, a job that is retried keeps its other nodes for a while.
   keeps_sound_nodes = 22,
+  /// Borrowers are promoted, and a pending job preempts with each QOS of its list.
+  lends_quotas = 22,
   /// Attempts record their GPUs, and each GPU has its own evidence.
   judges_gpus = 22,
   /// The output, accounting and mail name the cause of an end or a retry.

@@ -314,7 +314,7 @@ wire::DbdJobSuspend job_suspend_record(const Report& report, const RecordContext
   m.job_id = job.id.v;
   m.job_state = static_cast<std::uint32_t>(job.state.base);
   m.submit_time = job.recorded_since();
-  m.suspend_time = report.time;
+  m.suspend_time = std::max(report.time, job.resize_time);  // A job can change its size while it is suspended.
   return m;
 }
 

@@ -13,6 +13,14 @@ Result<void> check_partition_qos(const conf::Config& config, const acct::Books& 
   return {};
 }
 
+Result<void> check_default_qos_list(std::string_view list, const acct::Books& books) {
+  for (const std::string_view name : conf::split_list(list))
+    if (const acct::Qos* qos = books.find_qos(name); !qos || qos->deleted)
+      return fail(Errc::invalid_qos, "DefaultQOSList has QOS {0}, which does not exist; run 'sacctmgr add qos {0}'",
+                  name);
+  return {};
+}
+
 Result<void> check_denied_names(const conf::Config& config, const acct::Books& books) {
   for (const conf::PartitionDef& partition : config.partitions) {
     for (const std::string_view name : conf::split_list(partition.deny_qos))

@@ -21,7 +21,8 @@ sched::View scheduler_view(const state::ClusterState& state) {
                    .run_history = state.run_history,
                    .user_failures = state.user_failures,
                    .barred_users = state.barred_users,
-                   .keeping = state.keeping};
+                   .keeping = state.keeping,
+                   .budgets = state.budgets};
   view.settings.licenses = state.licenses();
   return view;
 }

@@ -147,9 +147,12 @@ acct::Books Accounts::finish(const std::vector<Job>& jobs, Notes& notes) && {
   const std::uint32_t first_added = books_.next_assoc_id;
   std::map<std::uint32_t, std::set<std::uint32_t>> added;  // with the QOS that their jobs use
   for (const Job& job : jobs) {
-    const std::uint32_t qos = qos_id(books_, job.request.qos.empty() ? "normal" : job.request.qos);
     const acct::Assoc& assoc = assoc_of(job.request);
-    if (assoc.id >= first_added || assoc.user == "root") added[assoc.id].insert(qos);
+    for (const std::string_view name :
+         split_names(job.request.qos.empty() ? std::string_view("normal") : job.request.qos)) {
+      const std::uint32_t qos = qos_id(books_, name);
+      if (assoc.id >= first_added || assoc.user == "root") added[assoc.id].insert(qos);
+    }
   }
   acct::Books result = books_;
   for (const auto& [id, own] : books_.assocs().rows()) {

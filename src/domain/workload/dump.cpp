@@ -17,7 +17,7 @@ bool continues_after_colon(std::string_view field, std::string_view rest) {
 }
 
 /// Splits at colons, and removes quotes and a final comment. A dump does not escape the quote in "Bob's lab".
-Result<Row> split_dump_fields(std::string_view text) {
+Result<Row> split_dump_fields(std::string_view text, ContinuesAfterColon continues) {
   Row fields(1);
   bool was_quoted = false;
   while (!text.empty() && !text.starts_with('#')) {
@@ -31,7 +31,7 @@ Result<Row> split_dump_fields(std::string_view text) {
       field += text.substr(0, end);
       text.remove_prefix(end + 1);
       was_quoted = true;
-    } else if (c == ':' && (std::exchange(was_quoted, false) || !continues_after_colon(field, text))) {
+    } else if (c == ':' && (std::exchange(was_quoted, false) || !continues(field, text))) {
       fields.emplace_back();
     } else {
       field += c;
@@ -40,12 +40,14 @@ Result<Row> split_dump_fields(std::string_view text) {
   return fields;
 }
 
-Result<DumpLine> parse_dump_line(std::string_view text, std::size_t number) {
+}  // namespace
+
+Result<DumpLine> parse_dump_line(std::string_view text, std::size_t number, ContinuesAfterColon continues) {
   constexpr std::size_t kLineMax = 64 << 10;
   if (text.size() > kLineMax) return fail(Errc::einval, "longer than {} bytes", kLineMax);
   const std::size_t dash = text.find('-');
   if (dash == text.npos) return DumpLine{.number = number};
-  FLURM_TRY(const Row fields, split_dump_fields(text.substr(dash + 1)));
+  FLURM_TRY(const Row fields, split_dump_fields(text.substr(dash + 1), continues));
   DumpLine line{number, folded(trimmed(text.substr(0, dash))), std::string(trimmed(fields[0]))};
   for (const std::string_view field : std::span(fields).subspan(1)) {
     if (trimmed(field).empty()) continue;
@@ -58,14 +60,12 @@ Result<DumpLine> parse_dump_line(std::string_view text, std::size_t number) {
   return line;
 }
 
-}  // namespace
-
 Result<void> for_each_dump_line(std::string_view text, const std::function<Result<void>(DumpLine)>& visit) {
   LineReader lines(text);
   while (const auto raw = lines.next()) {
     const std::string_view line = trimmed(*raw);
     if (line.empty() || line.starts_with('#')) continue;
-    auto parsed = parse_dump_line(line, lines.number());
+    auto parsed = parse_dump_line(line, lines.number(), continues_after_colon);
     if (const auto done = parsed ? visit(std::move(*parsed)) : fail(parsed.error()); !done)
       return fail(Errc::einval, "line {}: {}", lines.number(), done.error().text);
   }

@@ -14,6 +14,11 @@ struct DumpLine {
   Record record;  ///< also the keys whose values are empty
 };
 
+/// Whether a colon between `field`, which has no quotes, and `rest` is part of the field's value.
+using ContinuesAfterColon = bool (*)(std::string_view field, std::string_view rest);
+/// Errors: einval.
+Result<DumpLine> parse_dump_line(std::string_view text, std::size_t number, ContinuesAfterColon continues);
+
 /// Skips comments and empty lines. Errors: einval, or that of `visit`, after "line N: ".
 Result<void> for_each_dump_line(std::string_view text, const std::function<Result<void>(DumpLine)>& visit);
 

@@ -27,6 +27,8 @@ void check_recovery_rules(const conf::Config& config, const conf::FlurmConf& own
   const auto covers_all = [](const conf::IdleGpuRule& rule) { return rule.partition.empty() && rule.qos.empty(); };
   if (policy.idle_gpus.end() - std::ranges::find_if(policy.idle_gpus, covers_all) > 1)
     report.critical("IdleGpus", "a line covers all jobs, so the lines after it never apply");
+  if (!own.default_qos_list.empty() && config.accounting_storage_type != "accounting_storage/slurmdbd")
+    report.critical("DefaultQOSList", "there are no QOS without AccountingStorageType in slurm.conf");
   if (policy.node_check.reboots && !conf::reboot_action(config))
     report.critical("NodeCheck", "reboot needs RebootProgram in slurm.conf");
   if (!policy.idle_gpus.empty() && config.job_acct_gather_type == "jobacct_gather/none")

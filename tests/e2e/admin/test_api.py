@@ -18,8 +18,10 @@ SLEEP = ("--wrap", "sleep 600")
 REFUSED_HERE = {"/api/jobs/{job}/usage": 409, "/api/jobs/{job}/output": 409, "/api/history": 409,
                 "/api/history/{job}": 409, "/api/history/{job}/output": 409, "/api/history/{job}/script": 409,
                 "/api/jobs/{job}/rerun": 409, "/api/jobs/{job}/retry-options": 400, "/api/wait": 400,
+                "/api/efficiency": 409,
                 "/api/nodes/{node}/drain": 400, "/api/nodes/{node}/resume": 409, "/api/nodes/{node}/check": 409,
                 "/api/nodes/{node}/drain-gpus": 400, "/api/nodes/{node}/resume-gpus": 400,
+                **{"/api/budgets/" + each: 400 for each in ("grant", "change", "revoke", "set", "remove", "apply")},
                 "/api/resume-session": 400, "/api/sign-in/links": 403, "/api/sign-in": 403, "/api/sign-out/user": 403}
 
 
@@ -103,6 +105,7 @@ class OpenCluster(unittest.TestCase):
             self.assertIn("allowed", self.c.ask("/api/jobs" + path, status=400)["error"])
         self.assertIn("not a valid job ID; use 12", self.c.flurm_refused("explain", "my job"))
         self.assertIn("sacct", self.c.flurm_refused("explain", "999999"))
+        self.assertIn("AccountingStorageEnforce=associations", self.c.flurm_refused("budget", "grant", "lab", "1h"))
         self.c.ask("/api/jobs/1/cancel", status=405)
 
     def test_the_status_line_has_the_standard_phrase(self):

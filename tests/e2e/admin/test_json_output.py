@@ -25,12 +25,16 @@ COMMANDS = {
     "scheduler status": [""],
     "federation status": [""],
     "report goodput": [""],
+    "report idle": [""],
+    "report efficiency": [""],
     "report nodes": [""],
     "audit": ["", "--node n2", "--user root"],
     "config plan": ["", "changed.conf"],
     "config history": [""],
     "accounts plan": ["accounts.cfg"],
     "accounts apply": ["--yes accounts.cfg"],
+    "budget list": [""],
+    "balance": ["", "lab", "--statement"],
     "cluster status": [""],
     "versions": [""],
     "migrate status": [""],
@@ -79,6 +83,7 @@ class Output(unittest.TestCase):
         c.run("scontrol", "create", "reservation=r", "nodes=n2", "users=root", "start=now+1hour", "duration=5")
         c.run("strigger", "--set", "--node", "--down", "--program=/bin/true", user="slurm")
         c.run("flurm", "web")
+        c.run("flurm", "budget", "grant", "lab", "1Mh", "--name", "é \\ </script>")
         c.run("flurm", "backup", "create", "backup")
         changed = pathlib.Path(c.conf).read_text() + "PartitionName=new Nodes=n1\n"
         pathlib.Path(c.work, "changed.conf").write_text(changed)

@@ -13,6 +13,8 @@ from unittest import mock
 from harness import runner
 from harness.cluster import wait_for
 from harness.devices import Driver, GpuSite
+from harness.funded import Funded
+from harness.labs import BOB
 from harness.observed import ROOT, Observed, ObservedWithAccounting, ours_only, read
 from harness.ports import free_port
 from harness.tls import openssl
@@ -66,6 +68,12 @@ class Page(unittest.TestCase):
             job, (pid,) = site.start_step("--gres=gpu:2")
             gpus.use(0, pid, 60, 300 << 20)
             browse(site, "gpus", PAGE_URL=f"http://127.0.0.1:{site.http_port}/", JOB=job)
+
+    def test_budgets(self):
+        with Funded() as site:
+            site.start_job("-G1", "-t360")
+            job = site.start_job("-G1", "-c2", "-t20-0", "--qos=borrow", user=BOB)
+            browse(site, "budgets", PAGE_URL=f"http://127.0.0.1:{site.http_port}/", JOB=job)
 
     def test_failover_with_default_settings(self):
         with Observed(1, controllers=3) as c:

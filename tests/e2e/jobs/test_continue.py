@@ -108,6 +108,32 @@ class Site(unittest.TestCase):
         self.assertEqual(third["text"],
                          "Exited with code 1. Not retried: --retry-exit=75,130-143 does not have its exit code.")
 
+    def test_variables_and_updates_act_as_the_options_of_a_script(self):
+        c = self.c
+
+        def by_variables(options, *words, script):
+            env = {"FLURM_" + name[2:].upper().replace("-", "_"): value
+                   for name, value in (option.split("=") for option in options.split())}
+            return c.submit(*words, script=script, env=env)
+
+        def by_update(options, *words, script):
+            job = c.submit("-H", *words, script=script)
+            c.run(c.bin + "/flurm", "update", job, *options.split())
+            c.run("scontrol", "release", job)
+            return job
+
+        cases = (("--retry=3 --retry-exit=75 --retry-delay=0:02", (), f"! {IS_FIRST} || exit 75; exit 1",
+                  r"Retry 1 of 3.*after 2 s.*Not retried: --retry-exit=75"),
+                 ("--retry=1 --retry-on=stall --stall-timeout=0:02 --stall-file=none", (),
+                  f"! {IS_FIRST} || sleep 300; exit 1", r"/none, which.*Retry 1 of 1.*Exited with code 1\.$"),
+                 ("--continue=1", SOON, "trap exit USR1; sleep 300 & wait",
+                  r"Continuation 1 of 1.*--continue=1 is used up"))
+        jobs = [(submit(options, *words, script=script), expected)
+                for submit in (by_variables, by_update) for options, words, script, expected in cases]
+        for job, expected in jobs:
+            c.wait_end(job, 60)
+            self.assertRegex(" ".join(texts(c, job)), expected)
+
     def test_retries_can_be_added_to_a_queued_job(self):
         c = self.c
         job = c.submit("-H", "-a1-3", user="nobody", script=f"! {IS_FIRST}")

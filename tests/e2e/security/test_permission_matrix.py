@@ -282,6 +282,20 @@ class OfSlurm(unittest.TestCase):
 
 
 class OfFlurm(unittest.TestCase):
+    def test_only_operators_change_budgets(self):
+        """Slurm has no such requests."""
+        with Flurm(SETTINGS) as site:
+            Matrix(site)
+            for role, user in ROLES.items():
+                for row in ("grant team 2h", "change team base --amount=3h", "set team --when-empty=reject",
+                            "revoke team base", "remove team --yes"):
+                    site.try_run("flurm", "budget", "remove", "team", "--yes")
+                    site.run("flurm", "budget", "grant", "team", "1h", "--name=base")
+                    before = site.run("flurm", "budget", "dump")
+                    site.try_run("flurm", "budget", *row.split(), user=user)
+                    self.assertEqual(site.run("flurm", "budget", "dump") != before,
+                                     role in ("operator", "administrator"), (role, row))
+
     def test_flurm_allows_no_more(self):
         with Flurm(SETTINGS, "SlurmctldDebug=debug2", "DebugFlags=Protocol", cpus=64) as site:
             found = Matrix(site).run()

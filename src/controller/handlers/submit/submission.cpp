@@ -4,16 +4,19 @@
 #include <algorithm>
 #include <array>
 
+#include "admission/default_qos.hpp"
 #include "admission/job_options.hpp"
 #include "auth/hosts.hpp"
 #include "handlers/access/user_lookup.hpp"
 #include "handlers/submit/burst_buffer.hpp"
+#include "handlers/submit/price.hpp"
 #include "handlers/submit/retry.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/recent_use.hpp"
 #include "translate/sibling_messages.hpp"
 
 namespace flurm::ctld {
@@ -101,6 +104,8 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
   auto snapshot = c.replica.snapshot();
   const Submitter submitter{.owner = owner, .is_slurm_user = actor.may(Action::act_for_user), .version = from.version};
+  if (auto set = apply_default_qos_list(*snapshot, c.default_qos_list, submitter, desc); !set)
+    co_return Checked{fail(set.error()), set.error().text};
   auto checked = validate_job(*snapshot, *c.config, c.admission, desc, submitter, kind, io::now());
   if (checked && checked->request.batch) {
     const JobKind job_kind{het_offset != kNoVal32, buffer->has_value(), desc.crontab_entry.has_value()};
@@ -108,6 +113,11 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     if (!warning) checked = fail(warning.error());
     if (warning && !warning->empty()) words += (words.empty() ? "" : "\n") + *warning;
   }
+  if (checked && kind == Submission::batch && !is_trial && het_offset == kNoVal32 && !desc.crontab_entry)
+    if (const std::string advice =
+            state::request_advice(*snapshot, *checked, c.config->job_acct_gather_type, io::now());
+        !advice.empty())
+      words += (words.empty() ? "" : "\n") + advice;
   if (checked && *buffer && !is_trial) {
     checked->buffer = std::move(*buffer);
     auto processing = process_buffer(c, *checked);
@@ -115,6 +125,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   }
   if (const std::string warning = ignored_options_warning(desc, *c.config); checked && !warning.empty())
     words += (words.empty() ? "" : "\n") + warning;
+  if (checked && !from.is_trial) add_price(words, *snapshot, *checked, io::now());
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
 }

@@ -4,6 +4,7 @@
 
 #include "base/blocked.hpp"
 #include "handlers/context/handlers.hpp"
+#include "handlers/submit/price.hpp"
 #include "handlers/submit/submission.hpp"
 #include "io/clock.hpp"
 #include "io/worker.hpp"
@@ -47,7 +48,8 @@ io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, 
   });
   const Result<sched::Forecast> forecast = co_await work;
   c.forecasts.leave(call.uid);
-  if (!forecast) co_return refusal(call, forecast.error());
+  // The price says why a job that its budget does not cover has no forecast.
+  if (!forecast) co_return refusal(call, forecast.error(), snapshot->budgets ? std::move(words) : "");
   wire::WillRunResponse response;
   response.step_id.job_id = job.id;
   response.job_submit_user_msg = std::move(words);
@@ -111,7 +113,8 @@ io::Task<Answer> job_will_run(Controller& c, Call call) {
   auto snapshot = c.replica.snapshot();
   auto job = trial_job(*snapshot, *checked, io::now());
   if (!job) co_return refusal(call, job.error());
-  co_return co_await foretold(c, call, snapshot, std::move(*job), std::move(words));
+  co_return co_await foretold(c, call, snapshot, after_move_by_budget(*snapshot, std::move(*job), io::now()),
+                              std::move(words));
 }
 
 }  // namespace flurm::ctld

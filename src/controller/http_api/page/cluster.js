@@ -32,6 +32,13 @@ async function request(path, more) {
   throw Object.assign(new Error(said.error), {status: answer.status});
 }
 
+// A link could not send the page's token.
+export async function download(path, name) {
+  const href = URL.createObjectURL(await (await request(path)).blob());
+  Object.assign(document.createElement('a'), {href, download: name}).click();
+  URL.revokeObjectURL(href);
+}
+
 // A stopped controller would keep these, and with them the few connections that a browser allows.
 const unanswered = new Set();
 export async function ask(path, method = 'GET', body) {

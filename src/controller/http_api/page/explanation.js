@@ -35,7 +35,7 @@ export const attemptTable = (attempts, heading, name) => {
 };
 
 export const explained = ({job, summary, failure, cause, obstacles, changes, eligible, start, priority, used, advice, federation, attempts, retry,
-  idle_gpus, failed_nodes, array, step_failure, progress}, hasCharts) => [
+  idle_gpus, failed_nodes, array, step_failure, progress, price, charges}, hasCharts) => [
   array && array.summary !== summary && el('p', {}, array.summary),
   el('p', {}, summary),
   array?.first_failure && section('Failed tasks', el('p', {}, command(array.failed_tasks)),
@@ -54,6 +54,7 @@ export const explained = ({job, summary, failure, cause, obstacles, changes, eli
   remedies('Any one of these changes would let the job start later', changes?.filter(each => !each.starts_now)),
   obstacles?.length > 1 && section('Other reasons', obstacles.filter((_, i) => i !== cause).map(obstacle)),
   priority && !job.held && !start.never && priorities({job, priority}, obstacles),
+  (price || charges) && section('Budget', [price, ...charges ?? []].map(each => each && el('p', {}, each.text))),
   failed_nodes && section('Failing nodes', list(failed_nodes.map(each => each.text))),
   attempts?.length > 0 && section('Attempts', attemptTable(attempts, 'Attempt', each => each.attempt)),
   retry && section('Retries', el('p', {}, el('code', {}, retry.options)), el('p', {}, retry.text)),

@@ -10,13 +10,18 @@ const hours = value => (value < 10 ? value.toFixed(3) : count(Math.round(value))
 const percent = (part, all) => (all ? 100 * part / all : 0);
 const nodeLink = name => el('a', {href: nodeAddress(name)}, name);
 
+// The columns of a report, and a row's hours with their shares of the capacity.
+export const resourcesOf = capacity => (capacity.gpu_hours > 0 ? RESOURCES : {cpu_hours: RESOURCES.cpu_hours});
+export const hourCells = (part, capacity, resources) => Object.keys(resources)
+  .map(key => [hours(part[key]), el('span', {class: 'faint'}, ` ${percent(part[key], capacity[key]).toFixed(1)}%`)]);
+
 const bar = (period, key) => el('span', {class: 'meter parts', role: 'img', 'aria-label': `${percent(period.useful[key], period.capacity[key]).toFixed(0)}% useful`},
   Object.entries(PARTS).map(([part, name]) => el('i', {class: `part-${part}`, title: `${name}: ${hours(period[part][key])}`,
     style: {width: `${percent(period[part][key], period.capacity[key])}%`}})));
 
 function report(all) {
-  const keys = Object.keys(RESOURCES).filter(key => key === 'cpu_hours' || all.capacity[key] > 0), heads = keys.map(key => RESOURCES[key]);
-  const cells = each => keys.map(key => [hours(each[key]), el('span', {class: 'faint'}, ` ${percent(each[key], all.capacity[key]).toFixed(1)}%`)]);
+  const resources = resourcesOf(all.capacity), keys = Object.keys(resources), heads = Object.values(resources);
+  const cells = each => hourCells(each, all.capacity, resources);
   return [
     section('All hours', note(all.summary), table(['', ...heads],
       Object.entries(PARTS).map(([part, name]) => [[el('span', {class: `part-${part}`}, '■ '), name], ...cells(all[part])]))),

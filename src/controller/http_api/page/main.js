@@ -1,10 +1,12 @@
 // The frame of the page. A view is a function that fills <main> and returns what brings it up to date.
+import {budgets} from './budgets.js';
 import {destroyCharts} from './charts.js';
 import {ask, cluster, follow, now, polled} from './cluster.js';
 import {dateAndTime, el, fill, note, zone} from './dom.js';
 import {addressAt} from './failover.js';
 import {goodput} from './goodput.js';
 import {history as pastJobs} from './history.js';
+import {idle} from './idle.js';
 import {job} from './job.js';
 import {limits} from './limits.js';
 import {node, nodes} from './nodes.js';
@@ -14,7 +16,8 @@ import {queue} from './queue.js';
 import {trends} from './trends.js';
 import {where} from './where.js';
 
-const views = new Map(Object.entries({queue, where, history: pastJobs, job, nodes, node, plan, trends, goodput, limits, accounts, controllers}));
+const views = new Map(Object.entries({queue, where, history: pastJobs, job, nodes, node, plan, trends, goodput, idle, limits, accounts,
+  budgets, controllers}));
 const one = selector => document.querySelector(selector);
 const linkInAddress = () => location.hash.match(/^#sign-in\?link=(.*)/)?.[1];
 let update = null, updated = 0, wasReady = false, hadJobs = false, role;

@@ -31,8 +31,9 @@ const offerList = partitions => section('The largest jobs that would start now',
   el('div', {class: 'offers'}, el('b', {}, name), el('div', {}, offers.map(offer => offer.count ? [command(offer.command), offer.note && note(`It ${offer.note}.`)]
     : note(`None${offer.resource === 'gpus' ? ` with ${gpuName(offer.gpu_type)}` : ''}: ${offer.reason}`))))));
 
-const startList = partitions => section('Start of this job', partitions.map(({name, request: {text, start}}) =>
-  el('div', {class: 'offers'}, el('b', {}, name), el('p', {class: !start || start.never ? 'bad' : start.certainty === 'now' ? 'good' : null}, text))));
+const startList = partitions => section('Start of this job', partitions.map(({name, request: {text, start, price}}) =>
+  el('div', {class: 'offers'}, el('b', {}, name), el('p', {class: !start || start.never ? 'bad' : start.certainty === 'now' ? 'good' : null}, text,
+    price && el('span', {class: 'faint price'}, price.text)))));
 
 export function where(main, parameters) {
   const request = el('textarea', {'aria-label': 'Options or script', rows: 3, spellcheck: 'false',

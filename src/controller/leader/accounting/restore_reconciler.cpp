@@ -6,8 +6,10 @@
 #include <map>
 #include <set>
 #include <span>
+#include "acct/claim.hpp"
 #include "acct/job.hpp"
 #include "base/log.hpp"
+#include "budget/past_runs.hpp"
 #include "io/await.hpp"
 #include "io/clock.hpp"
 #include "state/accounting/usage.hpp"
@@ -121,6 +123,7 @@ class RestoreReconciler {
     FLURM_AWAIT_VOID(follow_records());
     FLURM_AWAIT_VOID(close_lost_records());
     FLURM_AWAIT(state::LaterHistory last, sum_up_usage());
+    FLURM_AWAIT(last.costs, sum_up_costs());
     last.completes = true;
     FLURM_AWAIT_VOID(commit(std::move(last)));
     log(Level::info, "restore.reconciled", {{"ended", ended_}, {"lost", lost_}});
@@ -211,6 +214,37 @@ class RestoreReconciler {
     co_return Result<void>();
   }
 
+  /// Visits each run that has ended after `since` once.
+  io::Task<Result<void>> for_runs_since(TimeS since, TimeS now, std::function<void(const wire::JobRec&)> visit) {
+    for (TimeS day = since; day <= now; day = day + kQueryPeriodS) {
+      FLURM_AWAIT(const JobRecords records, query(wire::JobCond::no_steps, {}, day));
+      for (const wire::JobRec& record : records)
+        if (record.start && record.end > day && record.end <= day + kQueryPeriodS) visit(record);
+    }
+    co_return Result<void>();
+  }
+
+  io::Task<Result<std::vector<budget::PastCosts>>> sum_up_costs() {
+    const auto state = context_.replica.snapshot();
+    if (!state->budgets) co_return std::vector<budget::PastCosts>();
+    budget::PastRuns runs(*state->budgets, *state->books, io::now());
+    auto reading = for_runs_since(state->restored.backup_time, io::now(), [&](const wire::JobRec& record) {
+      const model::Job* job = state->job(JobId{record.jobid});
+      if (record.start > record.end || (job && acct::counts_as_running(*job) && job->start_time <= record.start))
+        return;
+      runs.add({.demand = {.assoc = record.associd,
+                           .qos = record.qosid,
+                           .account = record.account,
+                           .tres = acct::parse_tres(record.tres_alloc_str),
+                           .seconds = record.elapsed},
+                .user = record.user,
+                .start = record.start,
+                .is_refunded = (record.state & acct::job_base_mask) == acct::job_node_fail});
+    });
+    FLURM_AWAIT_VOID(std::move(reading));
+    co_return runs.sums();
+  }
+
   /// Of the runs that have ended since the backup. The state counts those that continue.
   io::Task<Result<state::LaterHistory>> sum_up_usage() {
     const auto state = context_.replica.snapshot();
@@ -218,20 +252,18 @@ class RestoreReconciler {
     const TimeS since =
         std::max(state->restored.backup_time, last_usage_reset(*context_.config, context_.boot_time, now, kLocalZone));
     state::UsageSums sums;
-    for (TimeS day = since; day <= now && state->settings.multifactor; day = day + kQueryPeriodS) {
-      FLURM_AWAIT(const JobRecords records, query(wire::JobCond::no_steps, {}, day));
-      for (const wire::JobRec& record : records) {
-        if (!record.start || record.end <= day || record.end > day + kQueryPeriodS) continue;
-        state::count_past_run(*state,
-                              {.assoc = record.associd,
-                               .qos = record.qosid,
-                               .partition = record.partition,
-                               .tres = acct::parse_tres(record.tres_alloc_str),
-                               .start = std::max(record.start, since),
-                               .end = record.end},
-                              now, sums);
-      }
-    }
+    if (!state->settings.multifactor) co_return state::LaterHistory();
+    auto reading = for_runs_since(since, now, [&](const wire::JobRec& record) {
+      state::count_past_run(*state,
+                            {.assoc = record.associd,
+                             .qos = record.qosid,
+                             .partition = record.partition,
+                             .tres = acct::parse_tres(record.tres_alloc_str),
+                             .start = std::max(record.start, since),
+                             .end = record.end},
+                            now, sums);
+    });
+    FLURM_AWAIT_VOID(std::move(reading));
     co_return state::LaterHistory{.assoc_usage = usage_list(sums.assocs), .qos_usage = usage_list(sums.qos)};
   }
 

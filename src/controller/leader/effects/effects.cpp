@@ -3,6 +3,7 @@
 
 #include "base/overloaded.hpp"
 #include "leader/effects/allocation_grant.hpp"
+#include "leader/effects/budget_notice.hpp"
 #include "leader/effects/client_notice.hpp"
 #include "leader/effects/controller_script.hpp"
 #include "leader/effects/job_end.hpp"
@@ -70,6 +71,7 @@ void Effects::dispatch(const state::Effect& effect) {
       [&](const ControllerProlog&) { begin<ControllerScript>(effect); },
       [&](const ControllerEpilog&) { begin<ControllerScript>(effect); },
       [&](const RunReservationScripts&) { begin<ReservationScript>(effect); },
+      [&](const BudgetMail&) { begin<BudgetNotice>(effect, mail_gate_); },
       [&](const RunTrigger&) { begin<TriggerProgram>(effect); },
       [&](const PowerChange& change) { begin<PowerProgram>(effect, change); },
       [&](const RebootNode&) {},  // look() starts these in batches.

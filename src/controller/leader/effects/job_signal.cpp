@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "io/clock.hpp"
+#include "state/jobs/retries.hpp"
 #include "translate/launch.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/daemon_control.hpp"
@@ -113,6 +114,21 @@ io::Task<> JobSignal::run() {
   co_await finish();
 }
 
+io::Task<> JobSignal::announce_stall(model::NodeId id) {
+  const auto state = snapshot();
+  const JobPtr job = job_in(*state);
+  const model::Node* node = state->node(id);
+  if (!job || !node || node->config.name != job->batch_host || !state::is_ending_for_stall(*job)) co_return;
+  if (!effect_.is<SignalJob>() || effect_.created != job->recovery->stalled_at) co_return;
+  wire::JobNotify message;
+  message.step_id.job_id = job->id;
+  message.message = "The job has stalled, and gets its --signal: " + job->recovery->evidence;
+  const std::uint16_t version = node_version(*node);
+  auto telling =
+      delivery_.tell(node_address(*node), wire::MsgType::REQUEST_JOB_NOTIFY, codec::pack(message, version), version);
+  co_await telling;
+}
+
 io::Task<> JobSignal::signal_on(model::NodeId node) {
   const io::Deadline deadline = io::Deadline::in_ms(kSignalTimeoutMs);
   const auto own = std::make_shared<const io::Event>(context_.loop);
@@ -122,6 +138,7 @@ io::Task<> JobSignal::signal_on(model::NodeId node) {
   if (!is_for_step(effect_)) {
     co_await wait_for_launch();
   }
+  co_await announce_stall(node);
   auto signalling = repeat(services_.end_gate, [&](unsigned attempt) { return signal_once(node, attempt, deadline); });
   co_await signalling;
   if (latest_[{effect_.job, node}] == own) latest_.erase({effect_.job, node});

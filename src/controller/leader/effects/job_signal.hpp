@@ -22,6 +22,9 @@ class JobSignal final : public EffectTask {
  private:
   /// There are none if the job or step has no processes left.
   std::vector<model::NodeId> nodes_to_signal(const state::ClusterState& state) const;
+  /// Precedes the signal for a stall. A script that exits at it is not terminated, and so would get no reason in its
+  /// output.
+  io::Task<> announce_stall(model::NodeId id);
   io::Task<> signal_on(model::NodeId node);
   io::Task<Next> signal_once(model::NodeId id, unsigned attempt, io::Deadline deadline);
 

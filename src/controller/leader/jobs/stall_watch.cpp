@@ -63,10 +63,6 @@ io::Task<> StallWatch::examine(JobPtr job, std::shared_ptr<Watch> watch) {
   }
   const auto current = watches_.find(job->id);
   if ((is_known || !command.evidence.empty()) && current != watches_.end() && current->second == watch) {
-    // A script that exits at its signal is not terminated, and so would get no reason in its output.
-    if (!is_known && job->request->warn_signal != 0 && !job->request->recovery_only_reports)
-      delivery_.notify_owner(*context_.replica.snapshot(), *job,
-                             "The job has stalled, and gets its --signal: " + command.evidence);
     const Result<state::Reply> reply = co_await context_.replica.propose(command);
     if (!is_known && reply && reply->code == Errc::success)
       log(Level::warn, "job.stalled",

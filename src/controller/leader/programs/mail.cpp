@@ -167,10 +167,8 @@ Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
   return {};
 }
 
-Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,
-                       const MailText& text, exec::Environment environment) {
-  std::string to =
-      job.request->mail_user.empty() ? default_recipient(config, job.request->user_name) : job.request->mail_user;
+Result<void> send_mail(const conf::Config& config, std::string to, const MailText& text,
+                       exec::Environment environment) {
   if (!names_recipients(to))
     return fail(Errc::einval, "invalid mail address: {}", to);  // of a job that an earlier release took
   exec::SpawnSpec spec;
@@ -182,10 +180,17 @@ Result<void> mail_user(const conf::Config& config, const model::Job& job, std::u
   spec.argv = {spec.program, "-s", std::move(subject)};
   if (knows_end_of_options(spec.program)) spec.argv.push_back("--");
   spec.argv.push_back(std::move(to));
-  describe_event(job, event, now, environment);
   environment.set("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
   spec.env = environment.entries();
   return run_and_wait(spec, kMailPatienceMs);
+}
+
+Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,
+                       const MailText& text, exec::Environment environment) {
+  std::string to =
+      job.request->mail_user.empty() ? default_recipient(config, job.request->user_name) : job.request->mail_user;
+  describe_event(job, event, now, environment);
+  return send_mail(config, std::move(to), text, std::move(environment));
 }
 
 }  // namespace flurm::ctld

@@ -30,7 +30,9 @@ Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms);
 
 /// Runs MailProg with the subject and the recipient, and waits for its end, 30 s at most: for worker threads. The body
 /// is a file on its standard input, which it need not read. Errors: einval (see names_recipients()), io,
-/// node_execve_failed, timed_out. `environment`: what describes the job.
+/// node_execve_failed, timed_out.
+Result<void> send_mail(const conf::Config& config, std::string to, const MailText& text, exec::Environment environment);
+/// The same for an event of a job. `environment`: what describes the job.
 Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,
                        const MailText& text, exec::Environment environment);
 

@@ -11,8 +11,7 @@ namespace {
 bool is_whole_node(NodeGpu unit) { return unit.gpu == model::kWholeNode; }
 
 bool has_unit(const Share& share, NodeGpu unit) {
-  return share.node == unit.node &&
-         (is_whole_node(unit) || std::ranges::count(model::gpu_numbers(share.gres), unit.gpu) != 0);
+  return share.node == unit.node && model::has_unit(share.gres, unit.gpu);
 }
 
 bool is_named(const Shape& shape, NodeIndex node) { return shape.required.size() != 0 && shape.required.test(node); }

@@ -45,7 +45,8 @@ class BackfillCycle {
     Purpose purpose = Purpose::plan;
   };
   /// If a job cannot start now, no later job of its kind can.
-  using Kind = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, ReservationIndex, std::uint32_t>;
+  using Kind = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, ReservationIndex, std::uint32_t,
+                          std::uint32_t>;
 
   bool is_planned(const QueueEntry& entry) const { return decisions_.status(entry.job).forecast != 0; }
   bool is_settled(const QueueEntry& entry) const {
@@ -61,7 +62,9 @@ class BackfillCycle {
     const bool is_plain = job.is_plain && !entry.shape->anywhere && !entry.shape->unbooted &&
                           (parts_.capacity.reservations().empty() || job.job->request->warn_time == 0);
     const Shape* shape = &parts_.shapes.avoidance().without_paused(*entry.shape, entry.reservation, *job.job);
-    return {shape, job.time_limit, job.user, job.claim_kind, entry.reservation, is_plain ? 0 : entry.id.v};
+    const std::uint32_t minutes = job.in_each_qos ? in_.job_of(entry).time_limit : job.time_limit;
+    const std::uint32_t listed_qos = job.in_each_qos ? entry.qos : 0;
+    return {shape, minutes, job.user, job.claim_kind, entry.reservation, is_plain ? 0 : entry.id.v, listed_qos};
   }
 
   /// The fraction of its partition that the job needs.
@@ -80,8 +83,7 @@ class BackfillCycle {
     for (const QueueEntry& entry : parts_.blocking.held_back().entries()) {
       if (!entry.shape || is_settled(entry)) continue;
       ++decisions_.plan().backfill.looked;
-      if (parts_.blocking.stop_at(entry, parts_.quotas.accounting().before(in_.queued(entry), entry.partition)))
-        continue;
+      if (parts_.blocking.stop_at(entry, parts_.reclaim.firm(entry, parts_.quotas.known_before(entry)))) continue;
       if (in_.plans_licenses(entry) || parts_.licenses.are_free(entry))
         turns_.push_back({&entry, budget_.enroll(in_.queued(entry), entry.partition)});
     }
@@ -211,7 +213,9 @@ class BackfillCycle {
     if (many && left.empty()) return {};
     JobStatus& status = decisions_.edit(entry.job);
     Spent spent;
-    while (parts_.quotas.array_may_grow(job) && !parts_.blocking.stop_at(entry, parts_.quotas.before(entry))) {
+    while (parts_.quotas.array_may_grow(job)) {
+      JobReason limit = parts_.quotas.before(entry);
+      if (parts_.blocking.stop_at(entry, parts_.reclaim.firm(entry, limit))) break;
       ++decisions_.plan().backfill.tried;
       const std::uint32_t task = many ? left.first() : kNoVal32;
       Backfill::Search search{parts_.run_times.planned_s(entry), allowance.plans == 0};
@@ -229,7 +233,8 @@ class BackfillCycle {
         }
       }
       if (way) slot = {in_.now, way->holding};
-      const bool fails = !slot || parts_.blocking.stop_at(entry, parts_.quotas.after(entry, slot->resources()));
+      if (slot && limit == JobReason::none) limit = parts_.quotas.after(entry, slot->resources());
+      const bool fails = !slot || (!lifts(entry, limit, duration, *slot, way) && parts_.blocking.stop_at(entry, limit));
       if ((fails || !starts()) && allowance.plans != 0) ++spent.plans;
       if (fails) break;
       const std::size_t booked = backfill.booked();
@@ -252,6 +257,18 @@ class BackfillCycle {
       if (left.empty() || (!starts() && spent.plans == allowance.plans)) break;
     }
     return spent;
+  }
+
+  /// Whether borrowers can make room under the limit: when the slot begins, or now. Then `way` names them.
+  bool lifts(const QueueEntry& entry, JobReason limit, std::int64_t duration_s, Backfill::Slot& slot,
+             std::optional<Preemption::Way>& way) {
+    if (limit == JobReason::none || parts_.reclaim.firm(entry, limit) != JobReason::none) return false;
+    if (slot.start != in_.now) return true;
+    if (!parts_.licenses.are_free(entry)) return false;
+    way = way ? parts_.reclaim.complete(entry, *way, slots_.backfill().unplanned(duration_s))
+              : parts_.reclaim.complete(entry, {.holding = slot.holding}, {});
+    if (way) slot = {in_.now, way->holding};
+    return way.has_value();
   }
 
   Forecast forecast_of(const QueueEntry& entry, const Backfill::Slot& slot, std::int64_t delay_s) const {
@@ -286,7 +303,7 @@ class BackfillCycle {
     const TimeS change = std::min(slots_.backfill().next_change(), parts_.capacity.reservations().next_end(in_.now));
     const Claim claim = in_.claim_of(entry, parts_.shapes.of(entry));
     const auto slot = slots_.find(entry, claim, {parts_.run_times.planned_s(entry), false, change});
-    if (!slot || parts_.quotas.after(entry, slot->resources()) != JobReason::none) return;
+    if (!slot || parts_.reclaim.firm(entry, parts_.quotas.after(entry, slot->resources())) != JobReason::none) return;
     Forecast forecast = forecast_of(entry, *slot, backlog_s(entry));
     forecast.is_reserved = false;
     decisions_.set_forecast(entry.job, slots_.forecast_after_pause(entry, slot->start).value_or(forecast));

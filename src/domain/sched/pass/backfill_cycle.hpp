@@ -1,5 +1,6 @@
 // sched/pass/backfill_cycle.hpp — the second half of a pass: which blocked jobs backfill considers, in which order.
 #pragma once
+#include "sched/pass/group_reclaim.hpp"
 #include "sched/pass/het_jobs.hpp"
 
 namespace flurm::sched {
@@ -13,6 +14,7 @@ struct BackfillParts {
   ShapeChoice& shapes;
   RunTimes& run_times;
   PreemptionSearch& preemption;
+  GroupReclaim& reclaim;
   Starts& starts;
   HetJobs& het_jobs;
   SlotSearch& slots;

@@ -11,6 +11,7 @@ struct JobStatus {
   bool has_reason = false, started = false;
   bool has_started_tasks = false;
   bool awaits_victims = false;           ///< It has resources that preempted jobs have yet to release.
+  bool awaits_limit = false;             ///< Some of those jobs fill a group limit.
   bool exceeds_backfill_budget = false;  ///< A bf_max_job_* option excludes it. This is set only for Limits::focus.
   std::uint32_t text = 0, forecast = 0;  ///< These are indexes plus one; 0 means none.
 };

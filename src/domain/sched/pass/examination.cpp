@@ -12,6 +12,7 @@
 #include "base/words.hpp"
 #include "model/licenses.hpp"
 #include "model/waiting_users.hpp"
+#include "sched/explain/budget_obstacle.hpp"
 #include "sched/explain/free_resources.hpp"
 #include "sched/explain/gpus_out_of_service.hpp"
 
@@ -82,11 +83,16 @@ class Examination {
       const auto nodes = cluster_.nodes_of(out_.forecast ? out_.forecast->nodes : "");
       const std::string epilog = nodes ? nodes_in_epilog(in_, *nodes) : "";
       Obstacle& leaving =
-          epilog.empty() ? add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.")
-                         : add(JobReason::resources, "The job is waiting for other jobs to release their nodes.",
-                               epilog.substr(1));
+          status_.awaits_limit
+              ? add(JobReason::resources, "The job is waiting for preempted jobs that fill a group limit to end.")
+          : epilog.empty() ? add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.")
+                           : add(JobReason::resources, "The job is waiting for other jobs to release their nodes.",
+                                 epilog.substr(1));
       for (const Preempted& each : plan_.preempted)
         if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
+      if (status_.awaits_limit && leaving.job_count == 0)
+        name_running(leaving,
+                     [&](const auto& other) { return other.recovery && other.recovery->preempted_by == job_.id; });
       return std::move(out_);
     }
     if (!parts_.quotas.array_may_grow(job_))
@@ -446,7 +452,26 @@ class Examination {
     return found;
   }
 
+  /// Without free nodes, the job is priced with what idle nodes would allocate to it.
+  void check_budgets(const QueueEntry& entry, const Holding* holding) {
+    if (!view_.budgets) return;
+    Holding later;
+    if (!holding && entry.shape) {
+      const Shape& shape = parts_.shapes.of(entry);
+      if (placer_.place(shape, job_.request->user_id, Usage(cluster_), shape.nodes, later) == Outcome::placed)
+        holding = &later;
+    }
+    for (const budget::Quote& quote : parts_.quotas.accounting().quotes(in_.job_of(entry), entry.partition, holding)) {
+      if (quote.cover() == budget::Cover::enough) continue;
+      Obstacle& found = add(JobReason::none, "");
+      found = budget_obstacle(view_, quote, found.partition, in_.now);
+      if (quote.cover() == budget::Cover::set_aside)
+        name_running(found, [&](const model::Job& other) { return has_set_aside(*view_.budgets, other.id, quote); });
+    }
+  }
+
   void check_limits(const QueueEntry& entry, const Holding* holding) {
+    check_budgets(entry, holding);
     const JobReason first = parts_.quotas.before(entry);
     if (first == JobReason::invalid_account)
       add(first, "The user no longer has an association with the job's account.");

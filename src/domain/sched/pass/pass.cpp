@@ -44,7 +44,7 @@ void Pass::schedule(SlotSearch& slots) {
   BackfillCount& count = decisions_.plan().backfill;
   count = {.ran = true, .queue = static_cast<std::uint32_t>(blocking_.held_back().size())};
   count.ended_early = !run_backfill(in_, {decisions_, blocking_, quotas_, capacity_, licenses_, shapes_, run_times_,
-                                          preemption_, starts_, het_jobs_, slots});
+                                          preemption_, reclaim_, starts_, het_jobs_, slots});
 }
 
 /// It goes to the end of the queue, because a job that can start may follow any number that cannot.
@@ -74,9 +74,7 @@ void Pass::consider(const QueueEntry& entry) {
   if (queued.begin > in_.now) return decisions_.set_reason(entry.job, JobReason::begin_time);
   if (queued.throttled && !quotas_.array_may_grow(*queued.job))
     return decisions_.set_reason(entry.job, JobReason::array_task_limit);
-  const JobReason limit =
-      queued.in_each_qos ? quotas_.before(entry) : quotas_.accounting().before(queued, entry.partition);
-  if (blocking_.stop_at(entry, limit)) return;
+  if (blocking_.stop_at(entry, reclaim_.firm(entry, quotas_.known_before(entry)))) return;
   if (in_reservation(entry)) {
     if (waits_for_reservation(entry)) return;
   } else if (blocking_.is_stopped(entry.partition)) {
@@ -133,25 +131,46 @@ void Pass::start_tasks(const QueueEntry& entry) {
       return;
     }
     if (!licenses_.are_free(entry)) return wait_for_licenses(entry, task);
-    if (blocking_.stop_at(entry, quotas_.before(entry))) return;
-    const bool is_deferred = blocking_.is_deferred(entry) && !in_reservation(entry);
-    Holding holding;
-    if (const Outcome outcome = place_now(entry, holding); outcome == Outcome::placed) {
-      if (blocking_.stop_at(entry, quotas_.after(entry, holding))) return;
-      if (is_deferred) {
-        decisions_.set_reason(entry.job, JobReason::priority);
-        return blocking_.hold_back(entry);
-      }
-      starts_.start(entry, task, std::move(holding));
-    } else if (auto way = outcome == Outcome::busy && !is_deferred ? preemption_.find(entry) : std::nullopt) {
-      if (blocking_.stop_at(entry, quotas_.after(entry, way->holding))) return;
-      starts_.preempt_for(entry, task, std::move(*way));
-    } else {
-      return wait_for_nodes(entry, outcome);
-    }
+    if (!start_task(entry, task)) return;
     if (many) left.erase(task);
   } while (!left.empty());
   status.started = !status.awaits_victims;
+}
+
+/// Returns whether the job or task has its resources, at once or when its victims have gone.
+bool Pass::start_task(const QueueEntry& entry, std::uint32_t task) {
+  if (blocking_.stop_at(entry, stops_.find(entry))) return false;
+  JobReason limit = quotas_.before(entry);
+  if (stop_at_firm(entry, limit)) return false;
+  const bool is_deferred = blocking_.is_deferred(entry) && !in_reservation(entry);
+  std::optional<Preemption::Way> way(std::in_place);
+  const Outcome outcome = place_now(entry, way->holding);
+  if (outcome != Outcome::placed)
+    way = outcome == Outcome::busy && !is_deferred ? preemption_.find(entry) : std::nullopt;
+  if (!way) {
+    wait_for_nodes(entry, outcome);
+    return false;
+  }
+  if (limit == JobReason::none) limit = quotas_.after(entry, way->holding);
+  if (stop_at_firm(entry, limit)) return false;
+  if (is_deferred) {
+    decisions_.set_reason(entry.job, JobReason::priority);
+    blocking_.hold_back(entry);
+    return false;
+  }
+  if (limit != JobReason::none) way = reclaim_.complete(entry, *way, capacity_.available());
+  if (!way) return !blocking_.stop_at(entry, limit);
+  if (outcome == Outcome::placed && limit == JobReason::none)
+    starts_.start(entry, task, std::move(way->holding));
+  else
+    starts_.preempt_for(entry, task, std::move(*way));
+  return true;
+}
+
+bool Pass::stop_at_firm(const QueueEntry& entry, JobReason limit) {
+  if (!blocking_.stop_at(entry, reclaim_.firm(entry, limit))) return false;
+  stops_.add(entry, limit);
+  return true;
 }
 
 Outcome Pass::place_now(const QueueEntry& entry, Holding& holding) {
@@ -168,7 +187,7 @@ void Pass::wait_for_licenses(const QueueEntry& entry, std::uint32_t task) {
   const bool may_preempt = !decisions_.status(entry.job).awaits_victims &&
                            (!blocking_.needs_backfill(entry.partition) || in_reservation(entry));
   auto way = may_preempt ? preemption_.find_for_licenses(entry, licenses_) : std::nullopt;
-  if (way && quotas_.after(entry, way->holding) == JobReason::none) {
+  if (way && quotas_.before(entry) == JobReason::none && quotas_.after(entry, way->holding) == JobReason::none) {
     starts_.preempt_for(entry, task, std::move(*way));
   } else if (in_.plans_licenses(entry) && !blocking_.blocks_nothing(entry)) {
     blocking_.hold_back(entry);
@@ -180,14 +199,14 @@ void Pass::wait_for_licenses(const QueueEntry& entry, std::uint32_t task) {
 /// A job that waits for nodes is checked with its request, and with what idle nodes would allocate to it.
 JobReason Pass::limit_without_nodes(const QueueEntry& entry, Outcome outcome) {
   const JobReason limit = quotas_.accounting().unplaced(in_.job_of(entry), entry.partition);
-  const bool has_limits = in_.view.settings.enforce & model::enforce_flag::limits;
+  const bool has_limits = (in_.view.settings.enforce & model::enforce_flag::limits) || in_.view.budgets;
   if (limit != JobReason::none || outcome != Outcome::busy || !has_limits || in_reservation(entry)) return limit;
   const std::optional<Holding>& holding = capacity_.when_idle(shapes_.of(entry));
   return holding ? quotas_.after(entry, *holding) : JobReason::none;
 }
 
 void Pass::wait_for_nodes(const QueueEntry& entry, Outcome outcome) {
-  if (blocking_.stop_at(entry, limit_without_nodes(entry, outcome))) return;
+  if (stop_at_firm(entry, limit_without_nodes(entry, outcome))) return;
   // A job that a magnetic reservation draws still has its turn outside.
   const bool has_slot = in_.limits.options.bf_allow_magnetic_slot && outcome == Outcome::busy;
   if (in_reservation(entry) && in_.job_of(entry).request->reservation.empty() && !has_slot) return;

@@ -3,7 +3,9 @@
 //
 // The pass owns its parts. Each part uses only those that are declared before it.
 #pragma once
+#include "sched/pass/group_reclaim.hpp"
 #include "sched/pass/het_jobs.hpp"
+#include "sched/pass/known_stops.hpp"
 #include "sched/types/explain.hpp"
 #include "sched/types/offer.hpp"
 
@@ -39,6 +41,9 @@ class Pass {
   bool waits_for_reservation(const QueueEntry& entry);
   void find_nodes(const QueueEntry& entry);
   void start_tasks(const QueueEntry& entry);
+  bool start_task(const QueueEntry& entry, std::uint32_t task);
+  /// Blocking::stop_at(), unless borrowers can make room under the limit.
+  bool stop_at_firm(const QueueEntry& entry, model::JobReason limit);
   Outcome place_now(const QueueEntry& entry, Holding& holding);
   void wait_for_licenses(const QueueEntry& entry, std::uint32_t task);
   void wait_for_nodes(const QueueEntry& entry, Outcome outcome);
@@ -57,7 +62,9 @@ class Pass {
   ShapeChoice shapes_{in_, quotas_.accounting(), licenses_.layers(), avoidance_};
   RunTimes run_times_{in_, capacity_};
   PreemptionSearch preemption_;
+  GroupReclaim reclaim_{in_, quotas_, preemption_};
   Starts starts_{in_, {decisions_, quotas_, capacity_, licenses_, avoidance_, run_times_, preemption_.state()}};
+  KnownStops stops_{in_, capacity_, shapes_, blocking_, starts_};
   HetJobs het_jobs_{in_,
                     {decisions_, blocking_, quotas_.accounting(), capacity_, licenses_, shapes_, run_times_,
                      preemption_.state(), starts_}};

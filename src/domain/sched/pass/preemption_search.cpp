@@ -21,6 +21,13 @@ std::optional<Preemption::Way> PreemptionSearch::find_on(const QueueEntry& entry
   return way;
 }
 
+std::optional<Preemption::Way> PreemptionSearch::find_after(const QueueEntry& entry, const Bitmap& nodes,
+                                                            const std::vector<JobId>& ending) {
+  const Shape& shape = shapes_.of(entry);
+  const ReservationAccess access = capacity_.access_for(entry, shape);
+  return preemption_->find_after(entry, in_.job_of(entry), ending, capacity_.fit_test(entry, shape, access, nodes));
+}
+
 bool PreemptionSearch::obey_limits(const QueueEntry& entry, const ReservationAccess& access, const Bitmap& nodes,
                                    Way& way) {
   const model::Job& job = in_.job_of(entry);

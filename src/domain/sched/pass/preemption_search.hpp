@@ -19,6 +19,13 @@ class PreemptionSearch {
   /// The jobs that are preempted so far. It is empty if preemption is disabled.
   std::optional<Preemption>& state() { return preemption_; }
   std::optional<Way> find(const QueueEntry& entry) { return find_on(entry, capacity_.available(), 0); }
+  /// See Preemption::find_after().
+  std::optional<Way> find_after(const QueueEntry& entry, const Bitmap& nodes, const std::vector<JobId>& ending);
+  /// What the job would be allocated on idle nodes; null if it does not fit there.
+  const Holding* when_idle(const QueueEntry& entry) {
+    const std::optional<Holding>& holding = capacity_.when_idle(shapes_.of(entry));
+    return holding ? &*holding : nullptr;
+  }
   /// PreemptParameters=reclaim_licenses.
   std::optional<Way> find_for_licenses(const QueueEntry& entry, const LicenseUse& licenses);
   bool may_help_backfill(const QueueEntry& entry) {

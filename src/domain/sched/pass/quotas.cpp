@@ -8,7 +8,7 @@
 namespace flurm::sched {
 
 Quotas::Quotas(const PassInput& in, acct::Running& running)
-    : in_(in), accounting_(in.view, in.cluster, running, in.now) {
+    : in_(in), running_(running), accounting_(in.view, in.cluster, running, in.now) {
   if (in.limits.powered_nodes_max == kInfinite32 || !in.view.settings.power.enabled) return;
   powered_ = Bitmap(in.cluster.size());
   for (NodeIndex index = 0; index < in.cluster.size(); ++index)

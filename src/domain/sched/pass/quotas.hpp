@@ -10,10 +10,16 @@ class Quotas {
   Quotas(const PassInput& in, acct::Running& running);
 
   AssocLimits& accounting() { return accounting_; }
+  /// The jobs that ran before the pass, as accounting() counts them.
+  acct::Running& running() { return running_; }
   bool array_may_grow(const model::Job& job) const;
   /// The limit that stops the job whatever it would be allocated, if there is one.
   model::JobReason before(const QueueEntry& entry) const {
     return accounting_.before(in_.job_of(entry), entry.partition);
+  }
+  /// The same, from a cache where that is possible.
+  model::JobReason known_before(const QueueEntry& entry) {
+    return in_.queued(entry).in_each_qos ? before(entry) : accounting_.before(in_.queued(entry), entry.partition);
   }
   /// The limit that the job would exceed with these resources, if there is one.
   model::JobReason after(const QueueEntry& entry, const Holding& holding);
@@ -21,6 +27,7 @@ class Quotas {
 
  private:
   const PassInput& in_;
+  acct::Running& running_;
   AssocLimits accounting_;
   std::map<std::uint32_t, std::uint32_t> tasks_started_;  // The key is the array's job ID.
   Bitmap powered_;                                        // With max_powered_nodes, these nodes are on or will be.

@@ -54,6 +54,7 @@ void Starts::preempt_for(const QueueEntry& entry, std::uint32_t task, Preemption
   for (const JobId each : way.jobs)
     decisions.plan().preempted.push_back({each, entry.id, in_.partition_of(entry).name});
   if (way.at_once) return start(entry, task, std::move(way.holding));
+  if (way.frees_limit) decisions.edit(entry.job).awaits_limit = true;
   if (!std::exchange(decisions.edit(entry.job).awaits_victims, true)) {
     decisions.set_reason(entry.job, model::JobReason::resources);
     decisions.set_forecast(entry.job, parts_.run_times.forecast_of(entry, way.free_at, way.holding));

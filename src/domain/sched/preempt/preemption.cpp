@@ -254,11 +254,35 @@ bool Preemption::may_help(const QueueEntry& entry, const model::Job& job) {
   return !gone_.empty() || !victims_->of(entry, job).empty();
 }
 
+bool Preemption::is_open_to(const QueueEntry& entry, const Victim& victim) const {
+  return entry.priority >= victim.least_priority &&
+         std::ranges::none_of(victim.parts, [&](const model::Job* part) { return gone_.contains(part->id.v); });
+}
+
+Preemption::Row Preemption::may_end_anywhere(const QueueEntry& entry, const model::Job& job) {
+  Row row;
+  for (const Victim& each : victims_->of(entry, job, true))
+    if (each.mode != model::preempt_mode::suspend && is_open_to(entry, each)) row.push_back(&each);
+  return row;
+}
+
+std::optional<Preemption::Way> Preemption::find_after(const QueueEntry& entry, const model::Job& job,
+                                                      const std::vector<JobId>& ending, const Fits& fits) const {
+  Preemption trial = *this;
+  trial.take({.jobs = ending});
+  std::optional<Way> way = trial.find(entry, job, fits);
+  if (!way) return way;
+  const Bitmap place = nodes_of(way->holding);
+  const auto is_there = [&](const model::Job* part) { return place.intersects(nodes_of(inventory_.holding(part->id))); };
+  for (const JobId id : ending)
+    if (std::ranges::any_of(with_components(view_, *view_.active.find(id.v)), is_there)) way->jobs.push_back(id);
+  return way;
+}
+
 std::optional<Preemption::Way> Preemption::find(const QueueEntry& entry, const model::Job& job, const Fits& fits) {
   Row to_suspend, to_end;
-  const auto is_gone = [&](const model::Job* part) { return gone_.contains(part->id.v); };
   for (const Victim& each : victims_->of(entry, job)) {
-    if (entry.priority < each.least_priority || std::ranges::any_of(each.parts, is_gone)) continue;
+    if (!is_open_to(entry, each)) continue;
     if (each.mode != model::preempt_mode::suspend)
       to_end.push_back(&each);
     else if (view_.settings.preempt.gang() && job.request->reboot != 1)
@@ -288,12 +312,9 @@ std::optional<Preemption::Way> Preemption::reclaim(const QueueEntry& entry, cons
   };
   for (const std::uint32_t id : gone_) takes_from(*view_.active.find(id));
   Way holders;
-  const auto is_gone = [&](const model::Job* part) { return gone_.contains(part->id.v); };
   for (const Victim& each : victims_->of(entry, job)) {
     if (missing.empty()) break;
-    if (each.mode == model::preempt_mode::suspend || entry.priority < each.least_priority ||
-        std::ranges::any_of(each.parts, is_gone))
-      continue;
+    if (each.mode == model::preempt_mode::suspend || !is_open_to(entry, each)) continue;
     bool helps = false;
     for (const model::Job* part : each.parts) helps = takes_from(*part) || helps;
     if (helps) holders.jobs.push_back(each.parts.front()->id);

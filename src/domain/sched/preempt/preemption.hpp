@@ -38,6 +38,7 @@ class Preemption {
     std::vector<JobId> jobs;  // to be preempted; empty: those that go anyway are enough
     TimeS free_at;            // when it is expected to be free
     bool at_once = false;     // it is free as soon as jobs are suspended that have it
+    bool frees_limit = false;  // it also waits for jobs that fill a group limit
   };
   /// Whether a job would fit with such a use of the nodes, and its place.
   using Fits = std::function<bool(const Usage& usage, Holding& holding)>;
@@ -51,9 +52,18 @@ class Preemption {
   /// That way is taken: its jobs count as gone.
   void take(const Way& way);
 
- private:
-  using Ids = std::unordered_set<std::uint32_t>;  // only ever looked up
+  using Ids = std::unordered_set<std::uint32_t>;  // their order decides nothing
   using Row = std::vector<const Victim*>;
+  /// The jobs that count as gone.
+  const Ids& leaving() const { return gone_; }
+  /// The jobs that this one may cancel or requeue, on whichever nodes, in the order in which they are to go.
+  Row may_end_anywhere(const QueueEntry& entry, const model::Job& job);
+  /// As find(), if `ending` were preempted. The way names those of them that are on its nodes.
+  std::optional<Way> find_after(const QueueEntry& entry, const model::Job& job, const std::vector<JobId>& ending,
+                                const Fits& fits) const;
+  TimeS free_at(const QueueEntry& entry, const Way& way) const;
+
+ private:
   /// Jobs that count for less than the inventory says.
   struct Without {
     std::span<const Ids* const> gone;
@@ -66,7 +76,8 @@ class Preemption {
   /// `to_suspend` stand aside, whichever of `victims` go.
   std::optional<Way> find_by_ending(Row victims, const Row& to_suspend, const Fits& fits);
   Bitmap nodes_of(const Holding& holding) const;
-  TimeS free_at(const QueueEntry& entry, const Way& way) const;
+  /// It is not gone yet, and the job's priority is high enough.
+  bool is_open_to(const QueueEntry& entry, const Victim& victim) const;
   /// Counts the use of `nodes` anew.
   void recount(Usage& usage, const Bitmap& nodes, const Without& without) const;
   void recount_future(const Bitmap& nodes);

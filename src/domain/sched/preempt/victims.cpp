@@ -69,8 +69,8 @@ std::uint16_t Victims::mode_of(const Victim& victim) const {
   return found;
 }
 
-std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::Job& job,
-                                         const model::Job& running) const {
+std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::Job& job, const model::Job& running,
+                                         bool anywhere) const {
   const model::PreemptRule& rule = view_.settings.preempt;
   Victim victim{.parts = with_components(view_, running), .nodes = {}};
   for (const model::Job* part : victim.parts) {
@@ -92,7 +92,8 @@ std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::J
   const Bitmap& wanted = inventory_.cluster().partitions()[entry.partition].nodes;
   const bool has_licenses =
       rule.reclaims_licenses && std::ranges::any_of(victim.parts, [](auto* part) { return !part->licenses().empty(); });
-  if (!has_licenses && std::ranges::none_of(victim.nodes, [&](NodeIndex node) { return wanted.test(node); }))
+  if (!anywhere && !has_licenses &&
+      std::ranges::none_of(victim.nodes, [&](NodeIndex node) { return wanted.test(node); }))
     return std::nullopt;
   victim.mode = mode_of(victim);
   // It got the nodes on the condition that it gives them up.
@@ -103,13 +104,13 @@ std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::J
   return victim;
 }
 
-const std::vector<Victim>& Victims::of(const QueueEntry& entry, const model::Job& job) {
-  const auto [at, is_new] = known_.try_emplace({entry.partition, entry.reservation, entry.qos});
+const std::vector<Victim>& Victims::of(const QueueEntry& entry, const model::Job& job, bool anywhere) {
+  const auto [at, is_new] = known_.try_emplace({entry.partition, entry.reservation, entry.qos, anywhere});
   std::vector<Victim>& victims = at->second;
   if (!is_new || !may_have_some(entry, job)) return victims;
   view_.active.for_each([&](std::uint64_t, const auto& running) {
     if (running->het && running->het->offset != 0) return true;
-    if (auto victim = as_victim(entry, job, *running)) victims.push_back(std::move(*victim));
+    if (auto victim = as_victim(entry, job, *running, anywhere)) victims.push_back(std::move(*victim));
     return true;
   });
   const auto before = [&](const Victim& a, const Victim& b) {

@@ -34,7 +34,8 @@ class Victims {
   Victims(const View& view, const Inventory& inventory, const model::PriorityScale* scale, TimeS now);
 
   /// In the order in which they are to go, whatever the pass has decided so far. They stay where they are.
-  const std::vector<Victim>& of(const QueueEntry& entry, const model::Job& job);
+  /// `anywhere`: also those that have no node of the job's partition.
+  const std::vector<Victim>& of(const QueueEntry& entry, const model::Job& job, bool anywhere = false);
   /// How long one of them has to end by itself, in seconds.
   std::uint32_t grace_s(const QueueEntry& entry, const model::Job& running) const;
   const acct::Books& books() const { return *books_; }
@@ -49,7 +50,8 @@ class Victims {
   bool borrows_from(const QueueEntry& entry, const model::Job& running) const;
   /// False: no running job is in a partition and a QOS that the rules would let it preempt.
   bool may_have_some(const QueueEntry& entry, const model::Job& job);
-  std::optional<Victim> as_victim(const QueueEntry& entry, const model::Job& job, const model::Job& running) const;
+  std::optional<Victim> as_victim(const QueueEntry& entry, const model::Job& job, const model::Job& running,
+                                  bool anywhere) const;
   std::uint16_t mode_of(const Victim& victim) const;
 
   const View& view_;
@@ -58,8 +60,8 @@ class Victims {
   TimeS now_;
   std::shared_ptr<const acct::Books> books_;
   std::vector<const model::Job*> samples_;  // a running job of each partition and QOS, once somebody has asked
-  std::map<std::tuple<std::uint32_t, ReservationIndex, std::uint32_t>, std::vector<Victim>>
-      known_;  // and partition, QOS
+  std::map<std::tuple<std::uint32_t, ReservationIndex, std::uint32_t, bool>, std::vector<Victim>>
+      known_;  // by partition, reservation, QOS and `anywhere`
 };
 
 }  // namespace flurm::sched

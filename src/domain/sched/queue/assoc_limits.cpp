@@ -5,6 +5,7 @@
 
 #include "acct/claim.hpp"
 #include "acct/relative_qos.hpp"
+#include "model/run_length.hpp"
 
 namespace flurm::sched {
 
@@ -20,12 +21,12 @@ bool has_threshold(const acct::Qos& qos) {
 }  // namespace
 
 AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running& running, TimeS now)
-    : cluster_(cluster) {
+    : cluster_(cluster), settings_(view.settings), now_(now), books_(view.books) {
   const model::Settings& settings = view.settings;
-  if (!view.books || !(settings.enforce & (enforce::assocs | enforce::limits))) return;
-  books_ = view.books;
-  priority_flags_ = settings.priority.flags;
-  gres_types_ = settings.gres_types;
+  if (!books_) return;
+  if (view.budgets) spending_.emplace(*view.budgets, *books_, now);
+  needs_association_ = settings.enforce & (enforce::assocs | enforce::limits);
+  if (!needs_association_) return;
   needs_qos_ = settings.enforce & enforce::qos;
   if (std::ranges::any_of(books_->qos.rows(), [](const auto& row) { return has_threshold(*row.second); }))
     shares_ = acct::fair_shares(*books_, view.assoc_usage, settings.priority);
@@ -46,17 +47,16 @@ bool AssocLimits::uses_too_much(const model::Job& job) const {
 }
 
 JobReason AssocLimits::before(const QueuedJob& queued, std::size_t partition) {
-  if (!books_) return JobReason::none;
+  if (!needs_association_) return JobReason::none;
   std::vector<Known>& all = known_[policy_ ? partition_qos_[partition] : 0];
   if (all.size() <= queued.claim_kind) all.resize(queued.claim_kind + 1);
   Known& known = all[queued.claim_kind];
-  const std::uint64_t version = policy_ ? policy_->version() : 0;
-  if (known.at != version) known = {version, before(*queued.job, partition)};
+  if (known.at != version()) known = {version(), before(*queued.job, partition)};
   return known.reason;
 }
 
 JobReason AssocLimits::before(const model::Job& job, std::size_t partition) const {
-  if (!books_) return JobReason::none;
+  if (!needs_association_) return JobReason::none;
   const acct::Assoc* assoc = books_->assocs().find_live(job.assoc);
   if (!assoc) return JobReason::invalid_account;
   if (needs_qos_) {
@@ -71,9 +71,9 @@ JobReason AssocLimits::before(const model::Job& job, std::size_t partition) cons
 
 acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partition, const model::Amounts& amounts) const {
   const model::Partition& config = *cluster_.partitions()[partition].config;
-  acct::Claimant claim = acct::claimant(job, partition_qos_[partition]);
+  acct::Claimant claim = acct::claimant(job, policy_ ? partition_qos_[partition] : 0);
   claim.time_limit = model::time_limit_in(job, config);
-  claim.tres = acct::count_tres(*books_, amounts, &config, priority_flags_);
+  claim.tres = acct::count_tres(*books_, amounts, &config, settings_.priority.flags);
   return claim;
 }
 
@@ -90,16 +90,40 @@ acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partitio
   return claim;
 }
 
+budget::Demand AssocLimits::demand_of(const model::Job& job, std::size_t partition, const acct::Claimant& claim) const {
+  const model::Partition& config = *cluster_.partitions()[partition].config;
+  return {.assoc = job.assoc,
+          .qos = job.qos,
+          .account = job.request->account.str(),
+          .tres = claim.tres,
+          .seconds = budget::longest_run_s(model::time_limit_at_start(job, config, now_), settings_, &config)};
+}
+
+JobReason AssocLimits::check(const model::Job& job, std::size_t partition, const acct::Claimant& claim) const {
+  // An empty budget comes first, because the job may move to another QOS for it.
+  const auto quotes = spending_ ? spending_->quote(demand_of(job, partition, claim)) : std::vector<budget::Quote>();
+  const budget::Quote* shortfall = budget::worst_shortfall(quotes);
+  if (shortfall) return static_cast<JobReason>(budget::pending_reason(*shortfall, *books_));
+  return policy_ ? static_cast<JobReason>(policy_->after(claim)) : JobReason::none;
+}
+
+std::vector<budget::Quote> AssocLimits::quotes(const model::Job& job, std::size_t partition, const Holding* holding) const {
+  if (!spending_) return {};
+  const acct::Claimant claim = holding ? claim_of(job, partition, *holding)
+                                       : claim_of(job, partition, model::asked_amounts(job, settings_.gres_types));
+  return spending_->quote(demand_of(job, partition, claim));
+}
+
 JobReason AssocLimits::after(const model::Job& job, std::size_t partition, const Holding& holding) const {
-  if (!policy_) return JobReason::none;
-  return static_cast<JobReason>(policy_->after(claim_of(job, partition, holding)));
+  if (!policy_ && !spending_) return JobReason::none;
+  return check(job, partition, claim_of(job, partition, holding));
 }
 
 JobReason AssocLimits::unplaced(const model::Job& job, std::size_t partition) const {
-  if (!policy_) return JobReason::none;
-  acct::Claimant claim = claim_of(job, partition, model::asked_amounts(job, gres_types_));
+  if (!policy_ && !spending_) return JobReason::none;
+  acct::Claimant claim = claim_of(job, partition, model::asked_amounts(job, settings_.gres_types));
   claim.may_spread = !job.request->tres_per_job.empty() && job.request->max_nodes != job.request->min_nodes;
-  return static_cast<JobReason>(policy_->after(claim));
+  return check(job, partition, claim);
 }
 
 std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size_t partition, const Holding* holding) const {
@@ -107,7 +131,7 @@ std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size
   if (!policy_) return all;
   policy_->before(acct::claimant(job, partition_qos_[partition]), &all);
   policy_->after(holding ? claim_of(job, partition, *holding)
-                         : claim_of(job, partition, model::asked_amounts(job, gres_types_)),
+                         : claim_of(job, partition, model::asked_amounts(job, settings_.gres_types)),
                  &all);
   return all;
 }
@@ -121,7 +145,7 @@ std::vector<acct::NodeLimit> AssocLimits::node_limits(const model::Job& job, std
 }
 
 bool AssocLimits::reserves_nothing(const model::Job& job) const {
-  return books_ && (acct::qos_flags(*books_, job.qos) & acct::qos_flag::no_reserve);
+  return needs_association_ && (acct::qos_flags(*books_, job.qos) & acct::qos_flag::no_reserve);
 }
 
 std::uint32_t AssocLimits::priority_threshold(const model::Job& job, std::size_t partition) const {
@@ -129,7 +153,10 @@ std::uint32_t AssocLimits::priority_threshold(const model::Job& job, std::size_t
 }
 
 void AssocLimits::begin(const model::Job& job, std::size_t partition, const Holding& holding) {
-  if (policy_) policy_->begin(claim_of(job, partition, holding));
+  if (!policy_ && !spending_) return;
+  const acct::Claimant claim = claim_of(job, partition, holding);
+  if (policy_) policy_->begin(claim);
+  if (spending_) spending_->take(demand_of(job, partition, claim));
 }
 
 }  // namespace flurm::sched

@@ -9,6 +9,7 @@
 #include "acct/fair_share.hpp"
 #include "acct/policy.hpp"
 #include "acct/running.hpp"
+#include "budget/spending.hpp"
 #include "model/tres.hpp"
 #include "sched/queue/queue.hpp"
 #include "sched/select/cluster.hpp"
@@ -19,7 +20,7 @@ namespace flurm::sched {
 class AssocLimits {
  public:
   /// Where AccountingStorageEnforce does not ask for associations nothing is ever in the way. `running` is brought up
-  /// to the view; it and `cluster` must outlive this.
+  /// to the view; it, `view` and `cluster` must outlive this.
   AssocLimits(const View& view, const Cluster& cluster, acct::Running& running, TimeS now);
 
   /// Why the job may not start there now, whatever it would get; none when it may.
@@ -32,6 +33,8 @@ class AssocLimits {
   model::JobReason unplaced(const model::Job& job, std::size_t partition) const;
   /// Every limit of which these three tell only the first. `holding` is null where no place is found.
   std::vector<acct::Breach> breaches(const model::Job& job, std::size_t partition, const Holding* holding) const;
+  /// What the job would cost each of its budgets. `holding` is null where no place is found.
+  std::vector<budget::Quote> quotes(const model::Job& job, std::size_t partition, const Holding* holding) const;
   /// No more nodes than these where it may do with fewer.
   std::uint64_t nodes_at_most(const model::Job& job, std::size_t partition) const;
   /// See acct::Policy::node_limits().
@@ -40,6 +43,9 @@ class AssocLimits {
   bool reserves_nothing(const model::Job& job) const;
   /// MinPrioThreshold of its QOS or association; 0: none.
   std::uint32_t priority_threshold(const model::Job& job, std::size_t partition) const;
+  bool enforces_limits() const { return policy_.has_value(); }
+  /// Changes with each begin().
+  std::uint64_t version() const { return policy_ ? policy_->version() : 0; }
   /// It starts.
   void begin(const model::Job& job, std::size_t partition, const Holding& holding);
 
@@ -48,12 +54,16 @@ class AssocLimits {
   bool uses_too_much(const model::Job& job) const;
   acct::Claimant claim_of(const model::Job& job, std::size_t partition, const model::Amounts& amounts) const;
   acct::Claimant claim_of(const model::Job& job, std::size_t partition, const Holding& holding) const;
+  budget::Demand demand_of(const model::Job& job, std::size_t partition, const acct::Claimant& claim) const;
+  /// The limit, or else the budget, that does not admit the claim.
+  model::JobReason check(const model::Job& job, std::size_t partition, const acct::Claimant& claim) const;
 
   const Cluster& cluster_;
-  std::shared_ptr<const acct::Books> books_;  // null: nothing is enforced
-  std::uint16_t priority_flags_ = 0;
-  std::string gres_types_;
-  bool needs_qos_ = false;
+  const model::Settings& settings_;
+  TimeS now_;
+  std::optional<budget::Spending> spending_;  // where there are budgets
+  std::shared_ptr<const acct::Books> books_;  // null: there is no accounting
+  bool needs_association_ = false, needs_qos_ = false;
   acct::FairShares shares_;                   // by association, where a QOS has a threshold of usage
   std::optional<acct::Policy> policy_;        // where limits are enforced
   std::vector<std::uint32_t> partition_qos_;  // by partition

@@ -190,10 +190,8 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
   queued.told_place = job.start_time || !job.sched_nodes.empty();
   if (job.het) ++components_;
   if (books && !job.request->qos_list.empty())
-    if (auto choices = acct::in_each_qos(*books, job); !choices.empty()) {
+    if (auto choices = acct::in_each_qos(*books, job); !choices.empty())
       queued.in_each_qos = std::make_unique<const std::vector<model::Job>>(std::move(choices));
-      queued.is_plain = false;
-    }
   const std::size_t had = entries.size();
   JobReason limited = JobReason::none;
   for (std::uint8_t choice = 0; choice < queued.qos_count(); ++choice)

@@ -99,40 +99,38 @@ Outcome Placer::place(const Shape& shape, std::uint32_t user, const Usage& usage
 
 std::uint32_t Placer::nodes_when_idle(const Shape& shape, const Bitmap& nodes) {
   Holding trial;
-  counts_all_gpus_ = true;
-  const bool is_placed = place_in(shape, kNoVal32, empty_, nodes, true, trial);
-  counts_all_gpus_ = false;
+  const bool is_placed = place_in(shape, kNoVal32, empty_, nodes, {.nodes_only = true, .counts_all_gpus = true}, trial);
   return is_placed ? static_cast<std::uint32_t>(trial.shares.size()) : 0;
 }
 
 bool Placer::possible_in_service(const Shape& shape, const Bitmap& nodes) {
   Holding trial;
-  return place_in(shape, kNoVal32, empty_, nodes, true, trial);
+  return place_in(shape, kNoVal32, empty_, nodes, {.nodes_only = true}, trial);
 }
 
 std::optional<Holding> Placer::place_when_idle(const Shape& shape, const Bitmap& nodes) {
   Holding trial;
-  if (!place_in(shape, kNoVal32, empty_, nodes, false, trial)) return std::nullopt;
+  if (!place_in(shape, kNoVal32, empty_, nodes, {}, trial)) return std::nullopt;
   return trial;
 }
 
 bool Placer::fits(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Holding& holding) {
-  return place_in(shape, user, usage, nodes, false, holding);
+  return place_in(shape, user, usage, nodes, {}, holding);
 }
 
-bool Placer::place_in(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
+bool Placer::place_in(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Aim aim,
                       Holding& holding) {
   const Demand& demand = shape.demand;
   if (demand.max_nodes < demand.min_nodes || !nodes.has_at_least(std::max(demand.min_nodes, 1u))) return false;
   if (shape.required.size() != 0 && !shape.required.subset_of(nodes)) return false;
-  if (!shape.boots.empty()) return place_booting(shape, user, usage, nodes, nodes_only, holding);
-  if (!shape.counted.empty()) return place_counted(shape, user, usage, nodes, nodes_only, holding);
+  if (!shape.boots.empty()) return place_booting(shape, user, usage, nodes, aim, holding);
+  if (!shape.counted.empty()) return place_counted(shape, user, usage, nodes, aim, holding);
   const Bitmap* required = shape.required.size() != 0 ? &shape.required : nullptr;
   if (shape.alternatives.empty())
-    return attempt({shape.demand, nodes, required, usage, shape.partition, user, nodes_only, false}, holding);
+    return attempt({shape.demand, nodes, required, usage, shape.partition, user, aim, false}, holding);
   for (const Bitmap& alternative : shape.alternatives) {
     const Bitmap some = nodes & alternative;
-    if (some.any() && attempt({shape.demand, some, required, usage, shape.partition, user, nodes_only, false}, holding))
+    if (some.any() && attempt({shape.demand, some, required, usage, shape.partition, user, aim, false}, holding))
       return true;
   }
   return false;
@@ -140,18 +138,18 @@ bool Placer::place_in(const Shape& shape, std::uint32_t user, const Usage& usage
 
 /// First on nodes that are as the job wants them; then also on idle ones that a reboot makes so.
 bool Placer::place_booting(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes,
-                           bool nodes_only, Holding& holding) {
+                           Aim aim, Holding& holding) {
   const Bitmap* required = shape.required.size() != 0 ? &shape.required : nullptr;
   const auto fits_on = [&](const Bitmap& some) {
-    return some.any() && attempt({shape.demand, some, required, usage, shape.partition, user, nodes_only, false}, holding);
+    return some.any() && attempt({shape.demand, some, required, usage, shape.partition, user, aim, false}, holding);
   };
   if (fits_on(nodes & shape.ready)) return true;
-  if (!shape.may_boot && !nodes_only) return false;
+  if (!shape.may_boot && !aim.nodes_only) return false;
   for (const Shape::Boot& boot : shape.boots) {
     Bitmap some = nodes & boot.nodes;
     (nodes & boot.to_boot).for_each([&](std::size_t i) {
       const auto node = static_cast<NodeIndex>(i);
-      if (!usage.idle(node) || (!nodes_only && !cluster_.node(node).may_boot)) some.clear(i);
+      if (!usage.idle(node) || (!aim.nodes_only && !cluster_.node(node).may_boot)) some.clear(i);
     });
     if (!fits_on(some)) continue;
     holding.boot_features = &boot.features;
@@ -162,7 +160,7 @@ bool Placer::place_booting(const Shape& shape, std::uint32_t user, const Usage& 
 
 /// First so many nodes of each counted feature; then the rest, with those required.
 bool Placer::place_counted(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes,
-                           bool nodes_only, Holding& holding) {
+                           Aim aim, Holding& holding) {
   Bitmap picked(nodes.size());
   for (const Constraint::Counted& counted : shape.counted) {
     Demand part = shape.demand;
@@ -173,7 +171,7 @@ bool Placer::place_counted(const Shape& shape, std::uint32_t user, const Usage& 
     Bitmap some = nodes & counted.nodes;
     if (shape.counted_apart) some.and_not(picked);
     const Bitmap* required = !shape.counted_apart && picked.any() ? &picked : nullptr;
-    if (!attempt({part, some, required, usage, shape.partition, user, nodes_only, true}, holding)) return false;
+    if (!attempt({part, some, required, usage, shape.partition, user, aim, true}, holding)) return false;
     for (const Share& share : holding.shares) picked.set(share.node);
   }
   Demand rest = shape.demand;
@@ -183,7 +181,7 @@ bool Placer::place_counted(const Shape& shape, std::uint32_t user, const Usage& 
   rest.min_nodes = std::max(rest.min_nodes, count);
   rest.wanted_nodes = std::max(rest.min_nodes, rest.wanted_nodes);
   if (rest.wanted_nodes > rest.max_nodes) return false;
-  return attempt({rest, nodes, &picked, usage, shape.partition, user, nodes_only, true}, holding);
+  return attempt({rest, nodes, &picked, usage, shape.partition, user, aim, true}, holding);
 }
 
 /// Its present jobs leave no room for this one, cores apart.
@@ -249,7 +247,7 @@ bool Placer::attempt_node_counts(const Attempt& a, Holding& holding) {
   for (std::size_t i = counts.size(); i-- > 0 && counts[i] >= a.demand.min_nodes;) {
     if (counts[i] > most) continue;
     sized.min_nodes = sized.wanted_nodes = sized.max_nodes = counts[i];
-    if (attempt({sized, a.nodes, a.required, a.usage, a.partition, a.user, a.nodes_only, true}, holding)) return true;
+    if (attempt({sized, a.nodes, a.required, a.usage, a.partition, a.user, a.aim, true}, holding)) return true;
   }
   return false;
 }
@@ -271,7 +269,7 @@ bool Placer::attempt_packed(const Attempt& a, Holding& holding) {
 
 bool Placer::attempt(const Attempt& a, Holding& holding) {
   if (!a.demand.node_counts.empty()) return attempt_node_counts(a, holding);
-  if (packs_shards_ && !a.nodes_only && !a.required && may_be_packed(a.demand) && attempt_packed(a, holding)) return true;
+  if (packs_shards_ && !a.aim.nodes_only && !a.required && may_be_packed(a.demand) && attempt_packed(a, holding)) return true;
   return a.demand.unit == Unit::node ? attempt_by_weight(a, holding) : attempt_on(a, holding);
 }
 
@@ -322,7 +320,7 @@ std::optional<bool> Placer::attempt_shortly(const Attempt& a, Taken taken, Near 
   if (!chosen) return offers.offering(a.nodes).any() ? std::nullopt : std::optional(false);
   Bitmap one(cluster_.size());
   one.set(*chosen);
-  const Attempt there{d, one, nullptr, a.usage, a.partition, a.user, a.nodes_only, true};
+  const Attempt there{d, one, nullptr, a.usage, a.partition, a.user, a.aim, true};
   return attempt_near(there, one, taken, near, holding) ? std::optional(true) : std::nullopt;
 }
 
@@ -354,7 +352,7 @@ bool Placer::attempt_by_weight(const Attempt& a, Holding& holding) {
     for (std::size_t i : group) nodes.set(i);
     const bool last = weight == by_weight.rbegin()->first;
     if (!last && (!nodes.has_at_least(wanted) || (a.required && !a.required->subset_of(nodes)))) continue;
-    if (attempt_on({a.demand, nodes, a.required, a.usage, a.partition, a.user, a.nodes_only, a.passing}, holding))
+    if (attempt_on({a.demand, nodes, a.required, a.usage, a.partition, a.user, a.aim.nodes_only, a.passing}, holding))
       return true;
   }
   return false;
@@ -452,7 +450,7 @@ std::vector<GresRoom> Placer::open_gres(const Attempt& a, NodeIndex node, Near n
   std::vector<Word> closed;
   for (const NodeGpu& avoided : avoided_gpus_on(a.demand, node)) model::set_device(closed, avoided.gpu);
   for (const std::uint32_t gpu : info.gpus_out_of_service)
-    if (!counts_all_gpus_) model::set_device(closed, gpu);
+    if (!a.aim.counts_all_gpus) model::set_device(closed, gpu);
   const bool has_barred = barred_ && barred_->devices.contains(node);
   if (closed.empty() && !has_barred) return gres_rooms(a.demand, info, a.usage.at(node), near, free);
   NodeUse more = a.usage.at(node);
@@ -597,7 +595,7 @@ bool Placer::choose(const Attempt& a, Bitmap& nodes, Choice choice) {
   choice.wanted_nodes = d.wanted_nodes;
   choice.min_cpus = d.min_cpus;
   choice.weights = d.unit != Unit::node;
-  const std::uint32_t leaves_max = a.nodes_only ? 0 : d.leaf_switches_max;  // it gets over that by waiting
+  const std::uint32_t leaves_max = a.aim.nodes_only ? 0 : d.leaf_switches_max;  // it gets over that by waiting
   const Topology& topology = *cluster_.partitions()[a.partition].topology;
   return topology.choose(choice, leaves_max, nodes, offers_) && nodes.count() <= d.max_nodes;
 }
@@ -607,7 +605,7 @@ std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(con
                                                                              Taken taken, Near near) const {
   const Demand& d = a.demand;
   std::vector<std::vector<model::GresShare>> out(chosen.size());
-  if (a.nodes_only) return out;
+  if (a.aim.nodes_only) return out;
   const auto on_request = [&](const Chosen& c) {
     return std::ranges::any_of(cluster_.node(c.node).gres, &model::GresPool::on_request);
   };
@@ -642,7 +640,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
   nodes.for_each([&](std::size_t i) {
     chosen.push_back({static_cast<NodeIndex>(i), offers_[i].cpus, CoreSet(ConstCores(free_).subspan(i * words, words))});
   });
-  if (!a.nodes_only && !distribute(d, cluster_, chosen)) return false;
+  if (!a.aim.nodes_only && !distribute(d, cluster_, chosen)) return false;
 
   holding = {.shares = {},
              .partition = a.partition,
@@ -652,7 +650,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
              .whole_units = d.whole_units,
              .user = a.user,
              .label = d.label};
-  const bool adds_cores = d.enforce_binding && !d.gres.empty() && !d.whole_node && !a.nodes_only;
+  const bool adds_cores = d.enforce_binding && !d.gres.empty() && !d.whole_node && !a.aim.nodes_only;
   const auto reach = [&](Chosen& c, const std::vector<model::GresShare>& devices) {
     const NodeInfo& info = cluster_.node(c.node);
     c.cpus +=
@@ -669,7 +667,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
     const NodeInfo& info = cluster_.node(c.node);
     if (adds_cores) reach(c, (*gres)[i]);
     const bool exchanges = restricts_cores(d, info) && !d.enforce_binding;
-    if (!a.nodes_only && !d.whole_node && (exchanges || !has_required_cpus(d, info, (*gres)[i], c))) {
+    if (!a.aim.nodes_only && !d.whole_node && (exchanges || !has_required_cpus(d, info, (*gres)[i], c))) {
       CoreSet usable(words);
       usable_cores(a, c.node, taken, gpus_of_offer(d, info, offers_[c.node]), usable);
       if (!take_required_cpus(d, info, room_on(a, c.node, usable), (*gres)[i], usable, c)) return false;
@@ -682,7 +680,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
       counted = std::max(counted, c.cpus);  // --core-spec=0 takes those that the node keeps
     }
     std::uint64_t memory = 0;
-    if (d.counts_memory && !a.nodes_only) {
+    if (d.counts_memory && !a.aim.nodes_only) {
       memory = d.memory_mib == 0 && !d.memory_per_cpu ? info.memory_mib : d.memory_mib;
       if (d.memory_per_cpu) memory *= cpus_for_memory(d, info, c.cpus);
       if (d.memory_by_gres) memory = memory_for(d, (*gres)[i]);

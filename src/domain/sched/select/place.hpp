@@ -78,6 +78,10 @@ class Placer {
 
  private:
   /// One attempt: a demand, nodes to take from, nodes that must be among them.
+  struct Aim {
+    bool nodes_only = false;       // which cores and how much memory does not matter
+    bool counts_all_gpus = false;  // also those that are out of service
+  };
   struct Attempt {
     const Demand& demand;
     const Bitmap& nodes;
@@ -85,8 +89,8 @@ class Placer {
     const Usage& usage;
     std::size_t partition;
     std::uint32_t user;
-    bool nodes_only;  // which cores and how much memory does not matter
-    bool passing;     // the demand is made up for this attempt
+    Aim aim;
+    bool passing;  // the demand is made up for this attempt
   };
   /// Whose cores are out of bounds: everybody's, those of partitions of the same tier, or one row's.
   struct Taken {
@@ -95,11 +99,11 @@ class Placer {
     auto operator<=>(const Taken&) const = default;
   };
 
-  bool place_in(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
+  bool place_in(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Aim aim,
                 Holding& holding);
-  bool place_booting(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
+  bool place_booting(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Aim aim,
                      Holding& holding);
-  bool place_counted(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
+  bool place_counted(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Aim aim,
                      Holding& holding);
   bool attempt(const Attempt& attempt, Holding& holding);
   bool attempt_node_counts(const Attempt& attempt, Holding& holding);
@@ -164,7 +168,6 @@ class Placer {
   const Barred* barred_ = nullptr;
   std::vector<Word> protected_;
   bool packs_shards_ = false;
-  bool counts_all_gpus_ = false;  // during nodes_when_idle()
   std::array<Kept, 2> kept_;  // by Near
   /// By user too, where that matters.
   using AllKeptForOne = std::map<std::tuple<const Demand*, std::uint32_t, Taken, Near>, KeptForOne>;

@@ -15,7 +15,7 @@ namespace flurm::sched {
 
 struct Obstacle {
   /// Which word of PrivateData hides `detail`.
-  enum class About : std::uint8_t { job, nodes, partitions, reservations, usage };
+  enum class About : std::uint8_t { job, nodes, partitions, reservations, usage, budget };
   static constexpr std::size_t kJobsMax = 10;
 
   model::JobReason reason = model::JobReason::none;

@@ -20,6 +20,10 @@
 #include "model/reservation.hpp"
 #include "model/run_history.hpp"
 
+namespace flurm::budget {
+class Ledger;
+}
+
 namespace flurm::sched {
 
 /// What the planner looks at. Maps are keyed by JobId::v and NodeId.
@@ -37,7 +41,8 @@ struct View {
   PersistentMap<model::RunHistory> run_history;       // by user id
   PersistentMap<model::UserFailures> user_failures;   // likewise
   std::vector<model::BarredUsers> barred_users;
-  PersistentMap<model::Job> keeping{};  // those of `pending` that keep nodes
+  PersistentMap<model::Job> keeping{};  // jobs for which model::withholds_nodes() holds
+  std::shared_ptr<const budget::Ledger> budgets{};  // null: there never were any
 };
 
 /// Budgets, so that a pass ends; counts, so that a pass can be repeated. Source: SchedulerParameters.
@@ -97,6 +102,14 @@ struct Preempted {
   bool operator==(const Preempted&) const = default;
 };
 
+/// This running job moves to an earlier QOS of its list, whose limits now admit it.
+struct Promotion {
+  JobId job;
+  std::uint32_t restart_count = 0;
+  std::uint32_t qos = 0;
+  bool operator==(const Promotion&) const = default;
+};
+
 /// How far backfill came. Tasks of an array count one by one.
 struct BackfillCount {
   bool ran = false;          // some job was held back, so that there was something to do
@@ -114,6 +127,7 @@ struct Plan {
   std::vector<Preempted> preempted;
   std::vector<Waiting> waiting;
   BackfillCount backfill;
+  std::vector<Promotion> promoted{};
 };
 
 /// One scheduling pass. Jobs are considered by partition tier, then priority, then submit order; a job that cannot

@@ -97,6 +97,11 @@ class Cluster {
     fail_over();
   }
   void reconfigure() { configure(false); }
+  /// As after a restore.
+  void replace_state(state::ClusterState other) {
+    state_ = std::move(other);
+    planner_ = {};
+  }
 
  private:
   void configure(bool at_start) {
@@ -113,6 +118,8 @@ class Cluster {
     PersistentMap(state_.effects).for_each([&](std::uint64_t id, const auto& effect) {
       if (effect->template is<state::effect::LaunchBatch>())
         run(state::LaunchAnswered{.job = effect->job, .restart_count = effect->restart_count, .effect = id});
+      else if (effect->template is<state::effect::CheckRetry>())
+        run(state::RetryChecked{.effect = id});
       else
         done.effects.push_back(id);
       return true;

@@ -5,8 +5,7 @@
 #include <tuple>
 
 #include "codec/archive.hpp"
-#include "model/system_cpus.hpp"
-#include "model/tres.hpp"
+#include "state/accounting/capacity.hpp"
 
 namespace flurm::state {
 
@@ -134,13 +133,10 @@ void Goodput::count_capacity(const PersistentMap<model::Node>& nodes, TimeS now)
   if (!since_ || now < since_) since_ = counted_until_ = now;
   if (now == counted_until_) return;
   ResourceTime all, unavailable;
-  const std::string* gres = nullptr;
-  std::uint64_t gpus = 0;
+  CapacityReader reader;
   nodes.for_each([&](std::uint64_t, const auto& node) {
-    if (node->removed || node->slurms || node->base == model::NodeBase::future) return true;
-    if (!gres || *gres != node->config.gres) gpus = model::gres_count(model::parse_node_gres(node->config.gres), "gpu");
-    gres = &node->config.gres;
-    const ResourceTime own{model::cpus_for_jobs(node->config), gpus};
+    if (!counts_as_capacity(*node)) return true;
+    const ResourceTime own = reader.each_second(*node);
     all += own;
     if (node->jobs.empty() && (!node->usable() || node->asleep())) unavailable += own;
     return true;

@@ -46,6 +46,7 @@ std::string action_of(const Command& command) {
                  [](const DeletePartition&) { return "partition.delete"; },
                  [](const PutReservation& c) { return c.replaces == 0 ? "reservation.create" : "reservation.update"; },
                  [](const DeleteReservation&) { return "reservation.delete"; },
+                 [](const ChangeBudgets&) { return "budget.update"; },
                  [](const SetTriggers&) { return "trigger.create"; },
                  [](const ClearTriggers&) { return "trigger.delete"; },
                  [](const UpdateCrontab&) { return "crontab.update"; },

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "state/audit/budget_changes.hpp"
 #include "state/audit/groups.hpp"
 #include "state/audit/objects.hpp"
 
@@ -35,6 +36,7 @@ class Comparison {
     compare_lists(Kind::trigger, before_.triggers, after_.triggers);
     compare_crontabs();
     compare_sign_ins();
+    add_budget_changes(before_, after_, items_);
     compare_steps();
     compare_jobs();
     return std::move(items_);

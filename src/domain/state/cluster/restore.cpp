@@ -5,6 +5,7 @@
 #include <set>
 #include "acct/fields.hpp"
 #include "codec/archive.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/accounting/reports.hpp"
 #include "state/accounting/usage.hpp"
 #include "state/cluster/federation.hpp"
@@ -79,7 +80,7 @@ void drop_executed_effects(ClusterState& state) {
   PersistentMap<Effect>(state.effects).for_each([&](std::uint64_t id, const EffectPtr& each) {
     using namespace effect;
     if (each->is<LaunchBatch, Mail, SignalJob, effect::SignalStep, RebootNode, RunTrigger, LogCompletion,
-                 RunReservationScripts>())
+                 RunReservationScripts, BudgetMail>())
       remove_effect(state, id);
     return true;
   });
@@ -106,6 +107,7 @@ void end_without_cleaning(ClusterState& state, JobId id, model::JobState to, Tim
     count_rest(state, *state.job(id), state.restored.backup_time);
     take_back_usage(state, *state.job(id), state.restored.backup_time, state.usage_counted);
   }
+  if (!was_cleaning) abandon_charges(state, id);
   const TimeS counted = state.usage_counted;
   if (state.follows(Rule::refines_restores))
     state.usage_counted = std::max(counted, end);  // so put_job() counts nothing
@@ -113,6 +115,7 @@ void end_without_cleaning(ClusterState& state, JobId id, model::JobState to, Tim
     job.state = {to.base, to.flags | model::job_flag::completing};
     job.end_time = end;
     job.exit_code = 0;  // or RequeueExit would apply again
+    if (job.recovery && state.follows(Rule::refines_restores)) job.recovery->is_undecided = false;  // by the record
     job.sched_nodes.clear();
   });
   state.usage_counted = counted;
@@ -206,6 +209,8 @@ std::size_t keep_from_repeating(ClusterState& state) {
     drop_executed_effects(state);
     mark_running_jobs(state);
   });
+  if (state.budgets)
+    edit_budgets(state, [&](budget::Ledger& ledger) { ledger.set_lacks_charges(state.restored.reconciling); });
   settle_federation(state);
   return held;
 }
@@ -297,6 +302,7 @@ void fields(codec::Archive& ar, ReconcileRestore& command) {
   ar("completes", history.completes);
   ar("assoc_usage", history.assoc_usage, codec::since(model::kSafeDefaults));
   ar("qos_usage", history.qos_usage, codec::since(model::kSafeDefaults));
+  ar("costs", history.costs, codec::since(model::kSafeDefaults));
   if (ar.fills()) command.history = std::make_shared<const LaterHistory>(std::move(history));
 }
 
@@ -317,6 +323,11 @@ Reply apply_to(ClusterState& state, const ReconcileRestore& command) {
     for (const RecordedUsage& each : history.assoc_usage) add_usage(state.assoc_usage, each.id, each.usage);
     for (const RecordedUsage& each : history.qos_usage) add_usage(state.qos_usage, each.id, each.usage);
   }
+  if (state.budgets && history.completes)
+    edit_budgets(state, [&](budget::Ledger& ledger) {
+      for (const budget::PastCosts& each : history.costs) ledger.charge_past(each, state.now);
+      ledger.set_lacks_charges(false);
+    });
   state.restored.reconciling = !history.completes;
   return {};
 }

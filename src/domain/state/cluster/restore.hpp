@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "budget/ledger.hpp"
 #include "state/cluster_state.hpp"
 
 namespace flurm::state {
@@ -62,6 +63,7 @@ struct LaterHistory {
   bool completes = false;         ///< this is the last part
   /// With the last part: what the runs that ended after the backup have used since then.
   std::vector<RecordedUsage> assoc_usage{}, qos_usage{};
+  std::vector<budget::PastCosts> costs{};  ///< and what they have cost
 };
 
 }  // namespace flurm::state

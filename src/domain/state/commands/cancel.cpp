@@ -51,7 +51,7 @@ Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
   if (job.state.ended()) return Errc::already_done;
   if (command.flags & kill_flag::job_batch && !job.request->batch) return Errc::job_script_missing;
   // Its steps together exceed its memory on a node. Without retries, it is cancelled as in Slurm.
-  if (end && command.flags & kill_flag::oom && may_run_again(*job.request) && state.follows(Rule::names_causes)) {
+  if (end && command.flags & kill_flag::oom && recovery::may_run_again(*job.request) && state.follows(Rule::names_causes)) {
     edit_job(state, id, [](Job& changed) { changed.exit_code = kSigOom; });
     end_running(state, id, JobBase::oom, JobReason::out_of_memory, Effect::End::terminate);
     return Errc::success;

@@ -179,6 +179,7 @@ Reply apply_to(ClusterState& state, const Configure& command) {
   const bool reported = reporting(state);
   const bool changes_layers = state.settings.resources != command.settings.resources;
   state.settings = command.settings;
+  if (!state.settings.records_recent_use) state.recent_use = {};
   if (changes_layers) recount_all_layers(state);
   if (command.audit_limits && state.follows(Rule::has_audit_trail)) {
     state.audit_trail.limits = *command.audit_limits;

@@ -38,6 +38,9 @@ Reply apply_to(ClusterState& state, const SetRetryOptions& command);
 Reply apply_to(ClusterState& state, const RerunJobs& command);
 Reply apply_to(ClusterState& state, const UpdateGpus& command);
 Reply apply_to(ClusterState& state, const RequestNodeCheck& command);
+Reply apply_to(ClusterState& state, const ChangeBudgets& command);
+Reply apply_to(ClusterState& state, const PromoteJobs& command);
+Reply apply_to(ClusterState& state, const CountIdle& command);
 Reply apply_to(ClusterState& state, const ActOnNodes& command);
 Reply apply_to(ClusterState& state, const IdleGpusJudged& command);
 /// For the job of a node check, to which neither limits nor the node's drain apply.

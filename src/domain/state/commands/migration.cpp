@@ -5,6 +5,7 @@
 #include <array>
 
 #include "codec/archive.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
@@ -43,7 +44,13 @@ bool may_follow(const Migration& from, const Migration& to) {
 
 /// All that was written into Slurm's files goes, without a word to nodes or accounting.
 void forget_what_slurm_has(ClusterState& state) {
+  state.jobs.for_each([&](std::uint64_t, const auto& job) {
+    forget_charges(state, *job);
+    return true;
+  });
   state.jobs = state.pending = state.active = state.dependent = state.planned = state.timed = state.buffered = {};
+  state.stall_watched = state.keeping = {};
+  state.replacements = {};
   state.effects = state.job_effects = {};
   state.federation = {.revision = state.federation.revision, .last_number = state.federation.last_number};
   state.federation_timers = {};

@@ -1,5 +1,6 @@
 // state/commands/node_health.cpp — see state/nodes/node_health.hpp; and the command ActOnNodes.
 #include "state/nodes/node_health.hpp"
+#include "state/accounting/recent_use.hpp"
 
 #include <algorithm>
 
@@ -139,8 +140,7 @@ std::string check_output_path(std::string directory, const Node& node) {
 std::string check_reason(const Node& node) {
   const NodeHealth& health = recovery::health_of(node);
   if (health.is_check_requested) return "request";
-  const bool has_gpu = std::ranges::count(health.gpus, Stage::quarantined, &model::GpuHealth::stage) != 0;
-  return has_gpu || recovery::is_quarantined(node) ? "quarantine" : "period";
+  return health.has_quarantined_gpu() || recovery::is_quarantined(node) ? "quarantine" : "period";
 }
 
 SubmitJob check_job(const Node& node, const model::NodeAction& action, const ActOnNodes::Check& check) {
@@ -244,8 +244,7 @@ void end_avoidance(ClusterState& state, const Job& job) {
   const auto is_of_job = [&](const model::UserFailures::Streak& each) {
     const Node* node = state.node(each.node);
     const model::NodeShare* share = node ? job.allocation->share_on(node->id) : nullptr;
-    return share &&
-           (each.gpu == model::kWholeNode || std::ranges::count(model::gpu_numbers(share->gres), each.gpu) != 0);
+    return share && model::has_unit(share->gres, each.gpu);
   };
   if (std::erase_if(user->streaks, is_of_job) + std::erase_if(user->gpu_streaks, is_of_job) != 0)
     state.user_failures.set(job.request->user_id, std::move(user));
@@ -315,6 +314,7 @@ void account_run(ClusterState& state, JobId id, Outcome outcome) {
   const auto job = state.jobs.get(id.v);
   const Node* checked = checked_node(state, *job);
   if (!checked && state.follows(Rule::counts_recoveries)) count_one(state.totals.runs, std::to_underlying(outcome));
+  if (!checked) note_recent_use(state, *job);
   if (!checked) return state.goodput.add_run(*job, outcome, weigh_run(state, *job, outcome));
   state.goodput.add_check(*job);
   end_check(state, checked->id, *job, outcome);

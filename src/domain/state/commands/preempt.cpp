@@ -6,6 +6,7 @@
 
 #include "acct/account_lists.hpp"
 #include "acct/preemption.hpp"
+#include "acct/qos_list.hpp"
 #include "recovery/retry.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -57,12 +58,16 @@ bool holds(const ClusterState& state, const PreemptJobs::Pair& pair) {
   if (const std::uint16_t how = mode_of(state, pair.job); how != mode::cancel && how != mode::requeue && !has_borrowed)
     return false;
   const model::PreemptRule& rule = state.settings.preempt;
+  // A job with a list has the QOS of its last run, but waits in all of them.
+  const auto choices = state.follows(Rule::lends_quotas) ? acct::in_each_qos(*state.books, *preemptor) : std::vector<Job>();
   return std::ranges::all_of(components_of(state, pair.job), [&](JobId id) {
     const Job& job = *state.job(id);
     const model::Partition* partition = state.partition(job.partition);
+    const auto preempts = [&](const Job& waiting) {
+      return acct::may_preempt(rule, *state.books, {&waiting, wanted, 1}, {&job, partition, 0});
+    };
     return job.state.running() && !job.preempt_time && partition &&
-           (borrows_from(state, *preemptor, job) ||
-            acct::may_preempt(rule, *state.books, {preemptor, wanted, 1}, {&job, partition, 0})) &&
+           (borrows_from(state, *preemptor, job) || preempts(*preemptor) || std::ranges::any_of(choices, preempts)) &&
            acct::preemptable_from(rule, *state.books, job, *partition) <= state.now;
   });
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "fmt/format.h"
+#include "recovery/retry.hpp"
 #include "state/accounting/accounting.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -83,7 +84,6 @@ class Rerun {
 
   /// `job` is finished. It is a record of the state, or a purged task.
   Result<JobId> restart(model::Job job, bool is_purged, const ChargedTo& charged_to, Dependencies dependencies) {
-    constexpr std::uint8_t kAppend = 1;
     const auto renew = [&](model::Job& pending) {
       pending.recovery.reset();
       pending.launch_failures = 0;
@@ -92,7 +92,7 @@ class Rerun {
       pending.dependencies = std::move(dependencies);
       if (pending.request->open_mode != 0) return;
       auto request = std::make_shared<model::JobRequest>(*pending.request);
-      request->open_mode = kAppend;  // as for a retry: the output may say why the last attempt failed
+      recovery::keep_earlier_output(*request);
       pending.request = std::move(request);
     };
     if (is_purged) {
@@ -176,13 +176,12 @@ class Rerun {
       std::ranges::copy(task_numbers(*others), std::back_inserter(all));
     const model::TaskSet tasks = task_set_of(std::move(all));
     edit_job(state_, command_.job, [&](model::Job& job) {
-      constexpr std::uint32_t kExitedWithOne = 1 << 8;
       job.array->task_count = tasks.count();
       job.array->task_min = tasks.first();
       job.array->task_max = tasks.last();
       job.array->task_step = tasks.ranges().size() == 1 ? tasks.ranges().front().step : 1;
       job.array->tasks_ended = old.succeeded.count() + old.failed.count();
-      job.array->worst_status = old.failed.empty() ? 0 : kExitedWithOne;
+      job.array->worst_status = old.failed.empty() ? 0 : model::kExitedWithOne;
     });
     note_results(state_, command_.job, old.succeeded, TaskResult::succeeded);
     note_results(state_, command_.job, old.failed, TaskResult::failed);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "state/accounting/budgets.hpp"
 #include "state/accounting/reports.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -29,6 +30,7 @@ class TimeReset {
       clamp(sibling.connected);
       shift(sibling.sync_deadline);
     }
+    if (state_.budgets) edit_budgets(state_, [&](budget::Ledger& ledger) { ledger.rewind(right_); });
     const ClusterState before = state_;
     before.jobs.for_each([&](std::uint64_t, const auto& job) { return reset_job(*job); });
     before.steps.for_each([&](std::uint64_t key, const auto& step) {

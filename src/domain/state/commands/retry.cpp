@@ -23,9 +23,9 @@ namespace {
 
 using model::Job;
 using model::JobBase;
+using model::kExitedWithOne;
 using model::Outcome;
-
-constexpr std::uint32_t kExitedWithOne = 1 << 8;
+using model::Sequel;
 
 Outcome outcome_of_end(const Job& job, Effect::End end) {
   if (const Outcome plain = recovery::outcome_of_state(job.state.base); plain != Outcome::none) return plain;
@@ -74,6 +74,8 @@ std::string why_no_continuation(const Job& job, Outcome outcome) {
   return fmt::format("Not continued: --continue={} is used up.", job.request->continue_count);
 }
 
+Sequel refused_sequel(bool would_continue) { return would_continue ? Sequel::not_continued : Sequel::not_retried; }
+
 std::string why_no_retry(const ClusterState& state, const Job& job, Outcome outcome) {
   if (!job.state.ended()) return "";
   if (recovery::continues_on(*job.request, outcome)) return why_no_continuation(job, outcome);
@@ -90,11 +92,16 @@ std::string why_no_retry(const ClusterState& state, const Job& job, Outcome outc
   return "Not retried: a reservation or a usage limit ended the job.";
 }
 
-void record_attempt(ClusterState& state, JobId id, std::string decision) {
+/// Without a `decision`, it says why the job does not run again, if it has asked for that.
+void record_attempt(ClusterState& state, JobId id, Sequel sequel = Sequel::none, std::string decision = "") {
   const Job& job = *state.job(id);
   const Outcome outcome =
       job.outcome == Outcome::none ? outcome_of_end(job, Effect::End::terminate) : recovery::final_outcome(job);
   const bool blames_node = outcome == Outcome::node || outcome == Outcome::launch;
+  if (decision.empty()) {
+    decision = why_no_retry(state, job, outcome);
+    sequel = decision.empty() ? Sequel::none : refused_sequel(recovery::continues_on(*job.request, outcome));
+  }
   state.attempts.add(
       {.job = id,
        .array_job = job.array ? job.array->array_job : JobId{0},
@@ -110,10 +117,11 @@ void record_attempt(ClusterState& state, JobId id, std::string decision) {
        .outcome = outcome,
        .exit_code = job.exit_code,
        .evidence = job.recovery ? job.recovery->evidence : "",
-       .decision = decision.empty() ? why_no_retry(state, job, outcome) : std::move(decision),
+       .decision = std::move(decision),
        .preempted_by = job.recovery ? job.recovery->preempted_by : JobId{0},
        .suspended_s = state.follows(Rule::details_attempts) ? suspended_in_run_s(job) : 0,
-       .gpus = state.follows(Rule::judges_gpus) ? recovery::gpus_of_run(*job.allocation, state.nodes) : ""},
+       .gpus = state.follows(Rule::judges_gpus) ? recovery::gpus_of_run(*job.allocation, state.nodes) : "",
+       .sequel = sequel},
       state.follows(Rule::shares_attempts));
   // The work of a run that has written its checkpoint is not lost.
   const bool has_checkpoint = outcome == Outcome::time && recovery::is_checkpointing(job, job.end_time);
@@ -161,9 +169,9 @@ std::string decision_to_run_again(const Job& job, const RetryChecked& command) {
 
 /// Returns why the update is rejected, if it is.
 Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
-  constexpr std::uint8_t kAppend = 1;
   model::KeptNodes kept = sound_nodes_of(state, *state.job(id), command.keep_nodes_s);
-  record_attempt(state, id, decision_to_run_again(*state.job(id), command));
+  record_attempt(state, id, command.continues ? Sequel::continued : Sequel::retried,
+                 decision_to_run_again(*state.job(id), command));
   if (state.follows(Rule::counts_recoveries) && !command.continues) ++state.totals.retries;
   mail_requeue(state, *state.job(id));
   edit_job(state, id, [&](Job& job) {
@@ -171,7 +179,7 @@ Errc start_retry(ClusterState& state, JobId id, const RetryChecked& command) {
     ++(command.continues ? job.recovery->continuations : job.recovery->retries);
     auto request = std::make_shared<model::JobRequest>(*job.request);
     avoid_nodes(state, job, *request, command.avoided_nodes);
-    if (request->open_mode == 0) request->open_mode = kAppend;  // the output may say why the last attempt failed
+    recovery::keep_earlier_output(*request);
     if (command.pause_s != 0) {
       request->begin_time = std::max(request->begin_time, state.now + command.pause_s);
       if (job.priority != 0) job.reason = model::JobReason::begin_time;
@@ -266,7 +274,7 @@ void lift_exclusions_of_retries(ClusterState& state) {
 }
 
 void note_signal(ClusterState& state, JobId id, std::uint16_t signal, std::uint32_t uid) {
-  if (may_run_again(*state.job(id)->request) && (signal == SIGINT || signal == SIGTERM || signal == SIGKILL))
+  if (recovery::may_run_again(*state.job(id)->request) && (signal == SIGINT || signal == SIGTERM || signal == SIGKILL))
     edit_job(state, id, [&](Job& job) { job.cancelled_by = uid; });
   if (signal != SIGCONT) note_interference(state, id);
 }
@@ -285,7 +293,7 @@ bool conclude_run(ClusterState& state, JobId id) {
   }
   if (is_undecided(job)) end_after_all(state, id);
   const bool is_check = checked_node(state, *state.job(id)) != nullptr;
-  record_attempt(state, id, "");
+  record_attempt(state, id);
   if (!is_check) return true;
   finish_run(state, id, Restart::after_delay);
   if (state.job(id)->state.pending()) end_pending(state, id, JobBase::cancelled);  // the next check is a new job
@@ -314,7 +322,7 @@ Reply apply_to(ClusterState& state, const RetryChecked& command) {
     end_after_all(state, id);
     decision = fmt::format("Not {}: {}.", command.continues ? "continued" : "retried", refusal);
   }
-  record_attempt(state, id, decision);
+  record_attempt(state, id, refused_sequel(command.continues), decision);
   finish_run(state, id, Restart::after_delay);
   return {.code = Errc::disabled, .text = decision};
 }

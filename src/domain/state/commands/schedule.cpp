@@ -8,6 +8,8 @@
 #include "fmt/format.h"
 #include "model/gpus.hpp"
 #include "model/licenses.hpp"
+#include "model/run_length.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/jobs/partition_list.hpp"
@@ -170,6 +172,21 @@ std::uint32_t predicted_run_s(const ClusterState& state, const Job& job) {
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(predicted.value_or(kNoVal32), 1, kNoVal32));
 }
 
+std::uint32_t time_limit_of_start(const ClusterState& state, const Job& job, const Schedule::Start& start) {
+  const std::uint32_t minutes = model::time_limit_at_start(job, *state.partition(start.partition), state.now);
+  return start.time_limit == kNoVal32 ? minutes : std::min(minutes, start.time_limit);
+}
+
+bool is_within_budgets(const ClusterState& state, const Job& job, const Schedule::Start& start) {
+  if (!state.budgets) return true;
+  Job started = job;
+  started.time_limit = time_limit_of_start(state, job, start);
+  started.partition = start.partition;
+  started.allocation = std::make_shared<const model::Allocation>(
+      model::Allocation{.shares = start.shares, .whole_node = start.whole_node, .license_choice = start.license_choice});
+  return budgets_cover_start(state, started);
+}
+
 /// The job, or the task that is split off for it, has its nodes now. 0 when it cannot start.
 JobId start_job(ClusterState& state, const Schedule::Start& start, bool is_check = false) {
   const Job* found = state.job(start.job);
@@ -190,6 +207,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start, bool is_check
     return {};
   if (found->array && found->array->task == kNoVal32 && start.task == kNoVal32) return {};
   if (!requests_license_choice(*found, start.license_choice)) return {};
+  if (!is_check && !is_within_budgets(state, *found, start)) return {};
   const auto ports = find_job_ports(state, found->request->resv_port_cnt, start.shares);
   std::vector<std::string> names;
   for (const model::NodeShare& share : start.shares) names.push_back(state.node(share.node)->config.name);
@@ -236,11 +254,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start, bool is_check
     job.last_sched_eval = state.now;
     job.sched_nodes.clear();
     job.time_limit_implied = has_implied_time_limit(state, job);
-    job.time_limit = model::time_limit_in(job, *state.partition(start.partition));
-    if (job.request->deadline)
-      job.time_limit = static_cast<std::uint32_t>(
-          std::clamp<std::int64_t>((job.request->deadline - state.now) / 60, 1, job.time_limit));
-    if (start.time_limit != kNoVal32) job.time_limit = std::min(job.time_limit, start.time_limit);
+    job.time_limit = time_limit_of_start(state, job, start);
     // Without a limit Slurm shows an end a year away.
     job.end_time = state.now + (job.time_limit == kInfinite32 ? 365 * 24 * 3600 : std::int64_t{job.time_limit} * 60);
     if (state.follows(Rule::judges_nodes)) job.predicted_s = predicted_run_s(state, job);
@@ -298,6 +312,7 @@ void set_waiting(ClusterState& state, const Schedule::Wait& wait) {
     if (was_deferred && !is_deferred(state, changed))
       changed.eligible_time = std::max(changed.eligible_time, state.now);
   });
+  move_if_budget_is_empty(state, wait.job);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "fmt/format.h"
 #include "model/job_sharing.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/jobs/accrual.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -70,6 +71,9 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {}, std::
   if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, buffer, time_limit);
       !within && !is_check)
     return {.code = within.error().code, .text = within.error().text};
+  if (auto admitted = admit_to_budgets(state, request, *charged_to, command.partitions, buffer, time_limit);
+      !admitted && !is_check)
+    return {.code = admitted.error().code, .text = admitted.error().text};
   if (!is_copy) id = new_job_id(state);
   if (!id.v) return {.code = Errc::error_on_desc_to_record_copy};
   const auto is_self = [&](const model::Dependency& each) { return each.job == id; };

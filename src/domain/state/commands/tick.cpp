@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "model/run_length.hpp"
 #include "state/jobs/accrual.hpp"
 #include "state/cluster/clock_leap.hpp"
 #include "state/commands/handlers.hpp"
@@ -31,10 +32,7 @@ using model::JobBase;
 using model::JobReason;
 
 std::int64_t over_time_s(const ClusterState& state, const Job& job) {
-  std::uint32_t minutes = state.settings.over_time_limit;
-  if (const model::Partition* partition = state.partition(job.partition);
-      partition && partition->over_time_limit != kNoVal16)
-    minutes = partition->over_time_limit;
+  const std::uint32_t minutes = model::over_time_minutes(state.settings, state.partition(job.partition));
   return minutes == kInfinite16 ? 365 * 24 * 3600 : std::int64_t{minutes} * 60;
 }
 

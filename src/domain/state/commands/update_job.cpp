@@ -13,6 +13,7 @@
 #include "model/job_size.hpp"
 #include "model/priority.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/cluster/federation.hpp"
@@ -420,6 +421,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     imply_time_limit(state, *shared.books, job);
   }
   if (const Errc code = check_limits(state, before, job, c); code != Errc::success) return code;
+  const bool costs_more = job.time_limit > before.time_limit || (c.licenses && !c.licenses->empty());
+  if (costs_more && !job.state.pending() && !budgets_cover_change(state, job)) return Errc::accounting_policy;
   if (state.follows(Rule::has_current_limits)) job.limits_overridden = overrides_after(job.limits_overridden, c);
   if (c.reset_accrue_time && job.accrue_time) job.accrue_time = state.now;
   if (c.requeue) job.requeue_allowed = *c.requeue != 0;

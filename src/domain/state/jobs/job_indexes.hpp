@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "state/cluster_state.hpp"
+#include "state/jobs/replacement.hpp"
 
 namespace flurm::state {
 
@@ -21,11 +22,10 @@ inline void index_job(ClusterState& state, const std::shared_ptr<const model::Jo
   list_if(state.timed, is_timed(*job));
   list_if(state.active, !is_pending && !job->state.finished());
   list_if(state.stall_watched, job->state.running() && job->request->stall_timeout_s != 0);
-  // Its nodes become free one by one while it completes, and before its retry is decided.
-  const bool will_keep = job->recovery && job->recovery->kept.until && job->state.completing();
-  list_if(state.keeping, will_keep || model::keeps_nodes(*job));
+  list_if(state.keeping, model::withholds_nodes(*job));
   list_if(state.buffered, !job->staged_out());
   list_if(state.federation_timers, job->fed && job->fed->due);
+  index_replacement(state, *job);
 }
 
 }  // namespace flurm::state

@@ -59,7 +59,9 @@ std::string task_list_text(std::vector<std::uint32_t> tasks) {
 }
 
 model::TaskSet task_set_of(std::vector<std::uint32_t> tasks) {
-  return model::TaskSet::parse(task_list_text(std::move(tasks)), kNoVal32 - 1).value_or(model::TaskSet());
+  std::ranges::sort(tasks);
+  tasks.erase(std::ranges::unique(tasks).begin(), tasks.end());
+  return model::TaskSet::from_sorted(tasks);
 }
 
 std::vector<std::uint32_t> task_numbers(const model::TaskSet& set) {

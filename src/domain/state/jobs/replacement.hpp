@@ -25,11 +25,25 @@ inline JobId replaced_job(std::string_view system_comment) {
   return JobId{as_number<std::uint32_t>(rest.substr(0, rest.find_first_not_of("0123456789"))).value_or(0)};
 }
 
-/// A record of the job in the queue that replaces that user's job `old`, or null. Takes one look at each job.
+/// For ClusterState::replacements. 0: the job replaces none.
+inline std::uint64_t replacement_key(const model::Job& job) {
+  const JobId old = replaced_job(job.request->system_comment.str());
+  return old.v == 0 ? 0 : std::uint64_t{old.v} << 32 | job.id.v;
+}
+
+inline void index_replacement(ClusterState& state, const model::Job& job) {
+  if (const std::uint64_t key = replacement_key(job); key != 0 && !state.replacements.find(key))
+    state.replacements.set(key, std::make_shared<const JobId>(job.id));
+}
+
+/// A record of the job in the queue that replaces that user's job `old`, or null.
 inline const model::Job* queued_replacement(const ClusterState& state, JobId old, std::uint32_t uid) {
   const model::Job* found = nullptr;
-  state.jobs.for_each([&](std::uint64_t, const auto& job) {
-    if (job->request->user_id == uid && replaced_job(job->request->system_comment.str()) == old) found = job.get();
+  state.replacements.for_each_from(std::uint64_t{old.v} << 32, [&](std::uint64_t key, const auto& id) {
+    if (key >> 32 != old.v) return false;
+    // An administrator may have changed its comment since.
+    if (const model::Job* job = state.job(*id); job && job->request->user_id == uid && replacement_key(*job) == key)
+      found = job;
     return found == nullptr;
   });
   return found;

@@ -10,10 +10,6 @@ namespace flurm::state {
 
 inline model::Recovery& recovery_of(model::Job& job) { return job.recovery ? *job.recovery : job.recovery.emplace(); }
 
-inline bool may_run_again(const model::JobRequest& request) {
-  return request.retry_count != 0 || request.continue_count != 0;
-}
-
 /// The job waits for the decision on its retry.
 inline bool is_undecided(const model::Job& job) {
   return job.recovery && job.recovery->is_undecided && !job.state.ended();

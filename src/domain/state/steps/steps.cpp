@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "state/rules.hpp"
 #include "state/steps/async_steps.hpp"
 #include "state/accounting/reports.hpp"
 #include "state/steps/step_ports.hpp"
