@@ -17,6 +17,7 @@
 #include "cli/confirmation.hpp"
 #include "cli/local_sbatch.hpp"
 #include "cli/submit_line.hpp"
+#include "conf/script_header.hpp"
 #include "fmt/ranges.h"
 #include "wire/token.hpp"
 
@@ -57,12 +58,13 @@ Result<void> enter_submit_directory(const std::vector<std::string>& environment,
   return fail(Errc::io, "cannot enter the job's working directory {}", printable(work_dir));
 }
 
+bool has_variable(const std::vector<std::string>& environment, std::string_view start) {
+  return std::ranges::any_of(environment, [&](const std::string& each) { return each.starts_with(start); });
+}
+
 /// With --export=NONE or a list, the variables that sbatch has read its options from are not stored.
 bool is_whole_environment(const std::vector<std::string>& environment) {
-  const auto has = [&](std::string_view start) {
-    return std::ranges::any_of(environment, [&](const std::string& each) { return each.starts_with(start); });
-  };
-  return has("SLURM_EXPORT_ENV=") ? has("SLURM_EXPORT_ENV=ALL") : has("PATH=");
+  return has_variable(environment, has_variable(environment, "SLURM_EXPORT_ENV=") ? "SLURM_EXPORT_ENV=ALL" : "PATH=");
 }
 
 /// Later options override earlier ones, and those of the script.
@@ -75,7 +77,7 @@ std::vector<std::string> sbatch_arguments(const SubmitLine& line, Fields& job,
   if (!is_whole_environment(environment))
     for (const std::string_view each : split_names(job["recorded_options"], '\n')) words.emplace_back(each);
   // As for a job in the queue: the output may say why the last run failed.
-  if (!job["script"].contains("--open-mode") && !job["environment"].contains("SBATCH_OPEN_MODE="))
+  if (!conf::script_option(job["script"], "--open-mode") && !has_variable(environment, "SBATCH_OPEN_MODE="))
     words.emplace_back("--open-mode=append");
   for (const SubmitLine::Option& each : line.options)
     if (std::ranges::count(dropped, each.name) == 0) words.insert(words.end(), each.words.begin(), each.words.end());

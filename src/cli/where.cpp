@@ -7,6 +7,7 @@
 #include "cli/control.hpp"
 #include "cli/local_sbatch.hpp"
 #include "conf/retry_options.hpp"
+#include "conf/script_header.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::cli {
@@ -26,10 +27,7 @@ Result<std::optional<Directives>> directives_of(const std::string& path) {
   if (!script.starts_with("#!")) return std::nullopt;
   if (script.find('\r') < script.find('\n')) return fail(Errc::einval, "{} does not have Unix line breaks", path);
   std::string lines = "\n";
-  for (std::string_view rest = script; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-    if (const std::size_t first = line.find_first_not_of(" \t\r"); first != line.npos && line[first] != '#') break;
+  for (const std::string_view line : conf::header_lines(script)) {
     if (line.starts_with("#SBATCH") || line.starts_with("#FLURM") || line.starts_with("#PBS") ||
         line.starts_with("#BSUB"))
       lines.append(line) += '\n';

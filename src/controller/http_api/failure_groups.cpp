@@ -16,6 +16,7 @@ namespace flurm::api {
 namespace {
 
 constexpr std::size_t kFailureGroupsMax = 10;
+constexpr std::uint16_t kTwice = 200;  // percent
 
 /// The largest first.
 template <class Map>
@@ -51,7 +52,6 @@ bool needs_more_time(const State& state, const model::Job& job) {
 
 /// Empty, or " --time=" with a value that MaxTime allows.
 std::string advised_time(const State& state, const model::Job& job, bool has_timed_out) {
-  constexpr std::uint16_t kTwice = 200;
   const std::uint32_t longest = longest_max_time(state, job);
   std::string at_most = fmt::format(" --time={}", longest);
   if (exceeds_max_time(state, job)) return at_most;
@@ -123,7 +123,6 @@ std::string replacement_sentence(JobId replacement) {
 
 std::string rerun_command(const State& state, const Viewer& viewer, const model::Job& job, const std::string& name,
                           const std::set<model::Outcome>& causes) {
-  constexpr std::uint16_t kTwice = 200;
   const bool is_queued = state.first_of_array(whole_id(job)) != nullptr;
   const bool is_allowed = is_queued ? viewer.may(Action::manage_job, job)
                                     : viewer.uid == job.request->user_id && !job.het && why_not_stored(state).empty();

@@ -20,6 +20,12 @@ http::Response script_response(const Asked& asked, const std::string& script) {
   return asked.answer(Report{Json::object().set("script", script), ""});
 }
 
+/// The job that `flurm rerun` has submitted for `job`, which it does once all of an array is purged. 0: none. Blocks.
+JobId replacement_of(AccountingReader& reader, const Asked& asked, const model::Job& job) {
+  if (asked.state->first_of_array(whole_id(job))) return JobId{0};
+  return newest_replacement(reader, *asked.state, asked.viewer, job).value_or(JobId{0});
+}
+
 }  // namespace
 
 io::Task<Result<PastJob>> JobQuestions::look_up(const Asked& asked, std::uint32_t flags) {
@@ -50,8 +56,8 @@ io::Task<std::optional<ArraySummary>> JobQuestions::summarize_array(const Asked&
     // Without accounting, the summary says how many tasks it lacks.
     const JobRecords records = accounted_records(reader, names, state, {.id = id}).value_or(JobRecords());
     for (const auto& each : records) summary->add_past(*each);
-    if (summary->first_failed() && !records.empty() && !state.first_of_array(id))
-      summary->set_replacement(newest_replacement(reader, state, asked.viewer, *records.front()).value_or(JobId{0}));
+    if (summary->first_failed() && !records.empty())
+      summary->set_replacement(replacement_of(reader, asked, *records.front()));
   });
   co_await completing;
   co_return summary->empty() ? std::nullopt : std::move(summary);
@@ -92,10 +98,10 @@ io::Task<Result<Report>> JobQuestions::explain_one(const Asked& asked, const Arr
     usage = co_await live_usage(controller_, state, job);
     details.usage = &usage;
   }
-  if (!array && has_failed(job) && past && !state.first_of_array(whole_id(job))) {
+  if (!array && has_failed(job) && past) {
     auto searching = past_jobs_.run(asked.viewer.name, [&] {
       AccountingReader reader(accounting_, asked);
-      details.replacement = newest_replacement(reader, state, asked.viewer, job).value_or(JobId{0});
+      details.replacement = replacement_of(reader, asked, job);
     });
     co_await searching;
   }

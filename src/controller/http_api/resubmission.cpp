@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "conf/script_header.hpp"
 #include "http_api/past_job.hpp"
 #include "state/jobs/purged_tasks.hpp"
 #include "wire/token.hpp"
@@ -34,11 +35,12 @@ state::FailedTask inherited_failure(model::Job task, const model::Job& array) {
 /// A line for each option that a variable of sbatch may have set.
 std::string recorded_options(const State& state, const model::Job& job, const std::string& script) {
   std::string lines;
-  // Accounting has only the partition that a job ran in, which must not replace a list.
+  // Accounting has only the partition and the QOS that a job ran in, which must not replace a list.
   const std::string partition(job.partition), qos(job.request->qos);
-  if (!partition.empty() && !script.contains(partition + ",") && !script.contains("," + partition))
+  if (!partition.empty() && !conf::script_option(script, "--partition", "-p").value_or("").contains(','))
     lines += fmt::format("--partition={}\n", partition);
-  if (!qos.empty()) lines += fmt::format("--qos={}\n", qos);
+  if (!qos.empty() && !conf::script_option(script, "--qos", "-q").value_or("").contains(','))
+    lines += fmt::format("--qos={}\n", qos);
   if (job.time_limit != 0 && job.time_limit < kNoVal32 && job.time_limit <= longest_max_time(state, job))
     lines += fmt::format("--time={}\n", job.time_limit);
   return lines;
@@ -113,11 +115,11 @@ Result<Json> Resubmission::submission(const RerunSelection& selection, const rec
                 why.empty() ? "It was not stored at that time, or has been purged there too" : why);
   }
   if (options.memory.is_set() &&
-      (record.script.contains("--mem-per-gpu") || record.submit_line.contains("--mem-per-gpu")))
+      (conf::script_option(record.script, "--mem-per-gpu") || record.submit_line.contains("--mem-per-gpu")))
     return fail(Errc::einval, "--mem is not supported for a purged job with --mem-per-gpu");
   FLURM_TRY(const recovery::Growth growth, growth_of(selection, options));
   // sbatch rejects an option that conflicts with one in the script.
-  if (growth.options.contains("--mem=") && record.script.contains("--mem-per-cpu"))
+  if (growth.options.contains("--mem=") && conf::script_option(record.script, "--mem-per-cpu"))
     return fail(Errc::einval, "the script of job {} has --mem-per-cpu, so it cannot get memory per node; use --mem=2x",
                 name_.text);
   std::string array = tasks_of_records(selection.chosen).text();

@@ -21,8 +21,7 @@ inline std::string with_replaced_job(std::string_view system_comment, JobId old)
 /// 0: none.
 inline JobId replaced_job(std::string_view system_comment) {
   if (!system_comment.starts_with(kReplacesPrefix)) return JobId{0};
-  const std::string_view rest = system_comment.substr(kReplacesPrefix.size());
-  return JobId{as_number<std::uint32_t>(rest.substr(0, rest.find_first_not_of("0123456789"))).value_or(0)};
+  return JobId{leading_number<std::uint32_t>(system_comment.substr(kReplacesPrefix.size()))};
 }
 
 /// For ClusterState::replacements. 0: the job replaces none.
