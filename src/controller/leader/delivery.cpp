@@ -74,6 +74,7 @@ io::Task<Result<Errc>> Delivery::order(const model::Node& node, wire::MsgType ty
 io::Task<Result<Errc>> Delivery::send_order(rpc::Address node, std::optional<model::NodeId> id, wire::MsgType type,
                                             io::SharedBytes body, std::uint16_t version) {
   const auto place = co_await node_gate_.enter();
+  const auto ticket = unanswered_.sent(node.text());  // The check of its stamp can go unanswered too.
   Result<void> admitted;
   if (id && stamps_.needs_check(*id)) {
     admitted = co_await stamps_.check(*id);
@@ -81,10 +82,10 @@ io::Task<Result<Errc>> Delivery::send_order(rpc::Address node, std::optional<mod
   if (context_.replica.lineage().is_contradicted())
     admitted = fail(Errc::communications_connection, "the controllers' state is out of date");
   if (!admitted) {
+    unanswered_.ended(ticket, false);
     node_gate_.leave(place);
     co_return fail(admitted.error());
   }
-  const auto ticket = unanswered_.sent(node.text());
   const Result<rpc::Response> response = co_await courier_.call(node, type, std::move(body), version, node_options());
   unanswered_.ended(ticket, response && was_heard(*response));
   node_gate_.leave(place);
