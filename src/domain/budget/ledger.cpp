@@ -56,8 +56,8 @@ Funds Ledger::funds_of(const Budget& budget, TimeS now) const {
 std::vector<Quote> Ledger::quote(const acct::Books& books, const Demand& demand, TimeS now) const {
   std::vector<Quote> quotes;
   for (const Budget* budget : covering(books, demand.assoc, demand.account, now))
-    quotes.push_back(
-        {budget, price_of(rate_of(demand, budget->terms(), books), demand.seconds), funds_of(*budget, now)});
+    quotes.push_back({budget, price_of(rate_of(demand, budget->terms(), books), demand.seconds), funds_of(*budget, now),
+                      demand.qos});
   return quotes;
 }
 
@@ -72,7 +72,7 @@ std::vector<Quote> Ledger::quote_rest(JobId job, std::int64_t run_s, const acct:
     const Amount worst =
         bounded_sum(own->cost_so_far(charge, run_s), price_of(rate_of(demand, budget->terms(), books), demand.seconds));
     const Amount further = worst == kAmountMax ? worst : std::max<Amount>(worst - sum_of(charge.draws), 0);
-    quotes.push_back({budget, further, funds_of(*budget, now)});
+    quotes.push_back({budget, further, funds_of(*budget, now), demand.qos});
   }
   return quotes;
 }

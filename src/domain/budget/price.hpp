@@ -37,6 +37,7 @@ struct Quote {
   const Budget* budget = nullptr;  ///< in the ledger that gave the quote, and not advanced
   Amount price = 0;
   Funds funds;
+  std::uint32_t qos = 0;  ///< of the demand
 
   Cover cover() const;
 };

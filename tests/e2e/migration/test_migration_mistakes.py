@@ -1,6 +1,7 @@
 """A migration survives an administrator's mistakes, and a staged one keeps accounting and reservations right."""
 
 import http.client
+import json
 import pathlib
 import shutil
 import unittest
@@ -116,6 +117,36 @@ class Mistakes(MigrationCase):
         site.run("flurm", "backup", "restore", "backup")
         site.start("flurmctld")
         site.run("flock", "-w30", "alive", "true")
+        self.finish()
+
+
+class Budgets(MigrationCase):
+    def funds(self):
+        (budget,) = json.loads(self.site.run("flurm", "balance", "lab", "--json"))["budgets"]
+        return budget["available_seconds"], budget["set_aside_seconds"]
+
+    def too_costly(self):
+        job = self.site.submit("-t20", "--wrap=true", user="daemon")
+        wait_for(lambda: self.site.run("squeue", "-ho%r", "-j", job) == "AssocGrpBillingMinutes\n", 60, "the reason")
+        return job
+
+    def test_a_rollback_lifts_them_until_the_next_takeover(self):
+        site = self.begin("AccountingStorageEnforce=associations\n", accounting=True)
+        site.sacctmgr("add", "account", "lab")
+        site.sacctmgr("add", "user", "daemon", "account=lab")
+        site.migrate("take-over")
+        wait_for(lambda: site.try_run("flurm", "budget", "grant", "lab", "15min").returncode == 0, 60, "the grant")
+        covered = site.submit("-t10", "--wrap", site.gate("covered"), user="daemon")
+        self.wait(covered, "R")
+        held = self.too_costly()
+        self.assertEqual(self.funds(), (300, 600))
+        site.migrate("roll-back")
+        site.open_gate("covered")
+        for job in (covered, held):
+            self.wait(job, "CD")
+        site.migrate("take-over")
+        self.assertEqual(self.funds(), (900, 0))
+        self.too_costly()
         self.finish()
 
 

@@ -1,5 +1,6 @@
 """Quotas that lend: DefaultQOSList, promotions, and preemption for a group limit. See docs/admin/lending.md."""
 
+import json
 import pathlib
 import unittest
 
@@ -79,6 +80,32 @@ class Lending(unittest.TestCase):
         conf = pathlib.Path(c.dir, "etc/flurm.conf")
         conf.write_text(conf.read_text().replace("own,borrow", "own,borow"))
         self.assertIn("Invalid qos", c.try_run("scontrol", "reconfigure").stderr)
+
+    def test_a_promoted_job_pays_each_price_for_its_time(self):
+        c = self.c
+        c.sacctmgr("modify", "qos", "borrow", "set", "UsageFactor=0.5")
+        wait_for(lambda: "Available now" in self.flurm("budget", "grant", "physics", "1h", "--tres=gres/gpu"), 30,
+                 "the grant")
+
+        def budget():
+            return json.loads(self.flurm("balance", "physics", "--json"))["budgets"][0]
+
+        def price(minutes):
+            return c.try_run("sbatch", "--test-only", "--gres=gpu:2", f"-t{minutes}", "--wrap=true", user=ANN).stderr
+
+        wait_for(lambda: "up to 0.75 gres/gpu hours in QOS borrow;" in price(45), 30, "the price of a loan")
+        self.assertIn("up to 0.5 gres/gpu hours;", price(15))
+        first, second = self.start(ANN), self.start(ANN)
+        self.assertEqual(budget()["set_aside_seconds"], 1200 + 600)
+        wait_for(lambda: c.job(second)["RunTime"] > "00:00:01", 10, "some usage")
+        c.run("scancel", first)
+        wait_for(lambda: self.qos(second) == "own" and c.job(second)["RunTime"] > "00:00:04", 30, "the promotion")
+        c.run("scancel", second)
+        self.wait_records(second, ("borrow", "RESIZING"), ("own", "CANCELLED by 0"))
+        wait_for(lambda: budget()["set_aside_seconds"] == 0, 30, "the settlement")
+        runs = c.sacct("-XD", "-j", f"{first},{second}", form="QOS,ElapsedRaw")
+        self.assertEqual(budget()["charged_seconds"],
+                         sum(int(run["ElapsedRaw"]) * {"own": 2, "borrow": 1}[run["QOS"]] for run in runs))
 
 
 class Simulated(simulation.Case):

@@ -59,7 +59,8 @@ std::string price_text(const state::ClusterState& state, const model::Job& job,
       "As requested, {} costs {} {}", tasks == 1 ? "this job" : "each task", quote.price == 0 ? "no" : "up to",
       quote.price == 0 ? terms.tres + " hours" : budget::amount_text(quote.price, terms.tres));
   if (tasks > 1 && all != 0) text += fmt::format(", and all {} tasks up to {}", tasks, budget::hours_text(all));
-  const acct::Qos* qos = state.books->qos.find(job.qos);
+  const acct::Qos* qos = state.books->qos.find(quote.qos);
+  if (qos && quote.qos != job.qos) text += fmt::format(" in QOS {}", qos->name);
   if (const std::string_view dearer = dearer_allocation(state, job);
       !dearer.empty() && !(qos && qos->name == terms.qos))
     text += fmt::format(" ({} can cost more)", dearer);

@@ -44,6 +44,13 @@ bool make_room(ClusterState& state, bool for_step) {
   return true;
 }
 
+/// A job that is resumed can be suspended for another job's turn at once. slurmdbd adds up the suspended time correctly
+/// only if the two kinds of record alternate.
+bool is_reversal(const ClusterState& state, const Report& last, const Report& next) {
+  return next.kind == Kind::job_suspend && last.job->state.suspended() != next.job->state.suspended() &&
+         state.follows(Rule::refuses_resume_out_of_turn);
+}
+
 void add(ClusterState& state, Report report) {
   if (!reporting(state)) return;
   // A running slurmctld reports its nodes and all reservations; a flush would end the records of its jobs.
@@ -58,7 +65,7 @@ void add(ClusterState& state, Report report) {
   const Report* last = state.reports.find(state.next_report - 1);
   const bool again = last && last->sequence == report.sequence && last->kind == report.kind && last->job &&
                      report.job && last->job->id == report.job->id && !report.step &&
-                     last->job->restart_count == report.job->restart_count;
+                     last->job->restart_count == report.job->restart_count && !is_reversal(state, *last, report);
   if (again && !report.payload) report.payload = last->payload;
   // Of two events in one second, slurmdbd would keep the first one's state.
   const bool same_event = state.follows(Rule::reports_planned_down) && last && last->sequence == report.sequence &&

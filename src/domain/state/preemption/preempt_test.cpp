@@ -293,6 +293,21 @@ TEST_F(GangTest, what_a_person_suspends_stays_so) {
   EXPECT_EQ(w.shown(low), "RUNNING");
 }
 
+TEST_F(GangTest, accounting_learns_of_a_resumption_that_another_turn_ends_at_once) {
+  configuration.settings.accounting = true;
+  w.run(configuration);
+  const JobId low = start_in("all", 1);
+  w.run(SuspendJobs{.targets = {{.job = low}}});
+  start_in("high", 1);
+  w.run(SuspendJobs{.targets = {{.job = low}}, .resume = true});
+  std::vector<bool> suspends;
+  w.state.reports.for_each([&](std::uint64_t, const auto& report) {
+    if (report->kind == Report::Kind::job_suspend) suspends.push_back(report->job->state.suspended());
+    return true;
+  });
+  EXPECT_EQ(suspends, (std::vector{true, false, true}));
+}
+
 TEST_F(GangTest, without_gang_scheduling_all_go_on) {
   const JobId low = start_in("all", 1);
   start_in("high", 1);
