@@ -246,6 +246,24 @@ class BudgetHistory : private Dice {
     }
   }
 
+  static void add_past_run(budget::PastRuns& past, const RecordedJob& record) {
+    past.add({.demand = {record.assoc, record.qos, account_of(record), record.tres, record.elapsed_s()},
+              .user = "user",
+              .start = record.start,
+              .is_refunded = record.state == acct::job_node_fail});
+  }
+
+  std::vector<budget::PastCosts> costs_of_suspended_runs() {
+    budget::PastRuns past(ledger(), *state().books, state().now);
+    for (const model::Job* job : jobs(true)) {
+      const auto found = accounting_.table().find({job->id, job->recorded_since()});
+      if (!job->state.suspended() || found == accounting_.table().end()) continue;
+      if (const TimeS end = found->second.end; end && end <= state().restored.backup_time)
+        add_past_run(past, found->second);
+    }
+    return past.sums();
+  }
+
   void restore(state::ClusterState backup) {
     const TimeS now = state().now;
     ASSERT_TRUE(state::prepare_restore(backup, {.format = state::kFormat}));
@@ -254,18 +272,18 @@ class BudgetHistory : private Dice {
     state::LaterHistory runs;
     for (const model::Job* job : jobs())
       if (!job->state.finished()) add_recorded_runs(*job, runs.runs);
+    runs.costs = costs_of_suspended_runs();
     cluster_.run(state::ReconcileRestore{std::make_shared<const state::LaterHistory>(std::move(runs))});
     ++seen_[has_lost_suspension_ ? "restore that loses a suspension" : "restore"];
     budget::PastRuns past(ledger(), *state().books, now);
     for (auto& [key, record] : accounting_.table()) {
       const model::Job* job = state().job(record.job);
       if (!record.start || (job && acct::counts_as_running(*job) && job->start_time <= record.start)) continue;
-      if (!record.end) record.end = record.suspended_since ? record.suspended_since : now;
-      if (record.end > state().restored.backup_time)
-        past.add({.demand = {record.assoc, record.qos, account_of(record), record.tres, record.elapsed_s()},
-                  .user = "user",
-                  .start = record.start,
-                  .is_refunded = record.state == acct::job_node_fail});
+      if (!record.end) {
+        record.end = now;
+        if (record.suspended_since) record.suspended_s += now - record.suspended_since;
+      }
+      if (record.end > state().restored.backup_time) add_past_run(past, record);
     }
     const state::LaterHistory last{.completes = true, .costs = past.sums()};
     cluster_.run(state::ReconcileRestore{std::make_shared<const state::LaterHistory>(last)});
@@ -303,7 +321,7 @@ class BudgetHistory : private Dice {
     return std::ranges::any_of(accounting_.table(), [&](const auto& row) {
       const RecordedJob& other = row.second;
       const bool is_related = &other == &record || (record.het_job != 0 && other.het_job == record.het_job &&
-                                                    other.end == record.end && was_interrupted);
+                                                    other.end_reported == record.end_reported && was_interrupted);
       return is_related && other.has_failed_node;
     });
   }

@@ -160,11 +160,17 @@ class Restore(unittest.TestCase):
         c.budget("grant lab 100h")
         first, lasting = c.has_run(c.gated("lab", "first", "-c2")), c.gated("lab", "last")
         c.wait_state(lasting, "RUNNING")
+        paused = c.has_run(c.gated("lab", "never"))
+        c.run("scontrol", "suspend", paused)
+        c.run("sleep", "2")  # Its record will end before the backup.
         c.flurm("backup", "create", "backup")
-        later = c.has_run(c.gated("lab", "first"))
+        c.run("scancel", paused)
+        later, lost = c.has_run(c.gated("lab", "first")), c.has_run(c.gated("lab", "never"))
+        c.run("scontrol", "suspend", lost)
         c.run("touch", "first")
         wait_for(lambda: [row["State"] for row in c.sacct("-X", "-j", f"{first},{later}", form="state")] ==
                  ["COMPLETED"] * 2, 60, "the records")
+        wait_for(lambda: "CANCELLED" in c.sacct("-X", "-j", paused, form="state")[0]["State"], 60, "the cancellation")
         kill(c.pid("flurmctld"))
         shutil.rmtree(c.dir + "/state/ra")
         c.flurm("backup", "restore", "backup")
@@ -172,6 +178,7 @@ class Restore(unittest.TestCase):
         c.wait_state(c.gated("lab", "first"), "COMPLETED", seconds=60)
         c.run("touch", "last")
         self.assertGreater(c.wait_agreement("lab")[0], 0)
+        self.assertGreater(int(c.sacct("-X", "-j", lost, form="elapsedraw")[0]["ElapsedRaw"]), 0)
 
 
 if __name__ == "__main__":

@@ -114,6 +114,29 @@ std::vector<state::RecordedUsage> usage_list(const PersistentMap<acct::Usage>& s
   return list;
 }
 
+void add_past_run(budget::PastRuns& runs, const wire::JobRec& record) {
+  runs.add({.demand = {.assoc = record.associd,
+                       .qos = record.qosid,
+                       .account = record.account,
+                       .tres = acct::parse_tres(record.tres_alloc_str),
+                       .seconds = record.elapsed},
+            .user = record.user,
+            .start = record.start,
+            .is_refunded = (record.state & acct::job_base_mask) == acct::job_node_fail});
+}
+
+/// If a run ends while it is suspended, its record ends at the suspension. It is then not among those since the backup.
+std::vector<budget::PastCosts> costs_of_suspended_runs(const state::ClusterState& state, const JobRecords& records) {
+  if (!state.budgets) return {};
+  budget::PastRuns runs(*state.budgets, *state.books, io::now());
+  for (const wire::JobRec& record : records)
+    if (const model::Job* job = state.job(JobId{record.jobid}); job && job->state.suspended() &&
+                                                                record.submit == job->recorded_since() && record.end &&
+                                                                record.end <= state.restored.backup_time)
+      add_past_run(runs, record);
+  return runs.sums();
+}
+
 class RestoreReconciler {
  public:
   RestoreReconciler(ControllerContext& context, AccountingLink& link) : context_(context), link_(link) {}
@@ -185,6 +208,7 @@ class RestoreReconciler {
       for (std::span<const RecordedRun> unsent = runs; !unsent.empty();) {
         const auto part = take_front(unsent, kRunsPerCommand);
         state::LaterHistory history{.runs = {part.begin(), part.end()}};
+        if (unsent.empty()) history.costs = costs_of_suspended_runs(*state, records);
         FLURM_AWAIT_VOID(commit(std::move(history)));
       }
     }
@@ -232,14 +256,7 @@ class RestoreReconciler {
       const model::Job* job = state->job(JobId{record.jobid});
       if (record.start > record.end || (job && acct::counts_as_running(*job) && job->start_time <= record.start))
         return;
-      runs.add({.demand = {.assoc = record.associd,
-                           .qos = record.qosid,
-                           .account = record.account,
-                           .tres = acct::parse_tres(record.tres_alloc_str),
-                           .seconds = record.elapsed},
-                .user = record.user,
-                .start = record.start,
-                .is_refunded = (record.state & acct::job_base_mask) == acct::job_node_fail});
+      add_past_run(runs, record);
     });
     FLURM_AWAIT_VOID(std::move(reading));
     co_return runs.sums();
@@ -268,6 +285,15 @@ class RestoreReconciler {
   }
 
   io::Task<Result<void>> close_record(const wire::JobRec& job) {
+    if ((job.state & acct::job_base_mask) == acct::job_suspended) {  // Only a resumption completes its suspended time.
+      const wire::DbdJobSuspend resumption{.assoc_id = job.associd,
+                                           .db_index = job.db_index,
+                                           .job_id = job.jobid,
+                                           .job_state = acct::job_running,
+                                           .submit_time = job.submit,
+                                           .suspend_time = io::now()};
+      FLURM_AWAIT_VOID(link_.ask(wire::MsgType::DBD_JOB_SUSPEND, resumption));
+    }
     for (const wire::StepRec& step : job.steps) {
       if (step.end) continue;
       const wire::DbdStepComplete end{.assoc_id = job.associd,

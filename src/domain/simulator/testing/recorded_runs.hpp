@@ -17,6 +17,7 @@ struct RecordedJob {
   acct::TresCounts tres;
   TimeS submit, start, end, suspended_since;
   TimeS last_suspension;  ///< or resumption
+  TimeS end_reported;     ///< `end` is earlier if the job was suspended
   std::int64_t suspended_s = 0;
   bool has_failed_node = false;  ///< in its NodeList. A cancellation during the requeue replaces the state NODE_FAIL.
 
@@ -34,6 +35,7 @@ class RecordedRuns {
   /// Returns the number of the last report, or 0 if there is none.
   std::uint64_t receive(const state::ClusterState& state) {
     const ctld::RecordContext context{.state = state, .tres = tres_, .nodes = nodes_};
+    now_ = state.now;
     std::uint64_t last = 0;
     state.reports.for_each([&](std::uint64_t number, const auto& report) {
       using Kind = state::Report::Kind;
@@ -74,6 +76,7 @@ class RecordedRuns {
   }
   void receive(const wire::DbdJobComplete& message) {
     RecordedJob& job = row(message);
+    if (!job.end) job.end_reported = now_;
     job.end = message.end_time;
     job.has_failed_node = HostSet::of(message.nodes).index(message.failed_node).has_value();
     job.state = message.job_state;
@@ -83,6 +86,7 @@ class RecordedRuns {
   ctld::TresIds tres_;
   HostSet nodes_;
   Table table_;
+  TimeS now_;
 };
 
 }  // namespace flurm::simulator::test

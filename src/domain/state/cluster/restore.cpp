@@ -323,10 +323,10 @@ Reply apply_to(ClusterState& state, const ReconcileRestore& command) {
     for (const RecordedUsage& each : history.assoc_usage) add_usage(state.assoc_usage, each.id, each.usage);
     for (const RecordedUsage& each : history.qos_usage) add_usage(state.qos_usage, each.id, each.usage);
   }
-  if (state.budgets && history.completes)
+  if (state.budgets && (history.completes || !history.costs.empty()))
     edit_budgets(state, [&](budget::Ledger& ledger) {
       for (const budget::PastCosts& each : history.costs) ledger.charge_past(each, state.now);
-      ledger.set_lacks_charges(false);
+      ledger.set_lacks_charges(!history.completes);
     });
   state.restored.reconciling = !history.completes;
   return {};
