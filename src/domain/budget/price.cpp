@@ -24,7 +24,8 @@ std::int64_t longest_run_s(std::uint32_t time_limit, const model::Settings& sett
                            const model::Partition* partition) {
   if (time_limit >= kNoVal32) return kNoTimeLimit;
   const std::uint32_t over = model::over_time_minutes(settings, partition);
-  return (std::int64_t{time_limit} + (over == kInfinite16 ? 0 : over)) * 60;
+  // Even a limit of 0 lets a job run for a moment.
+  return (std::int64_t{std::max(time_limit, 1U)} + (over == kInfinite16 ? 0 : over)) * 60;
 }
 
 double rate_of(const Demand& demand, const Terms& terms, const acct::Books& books) {

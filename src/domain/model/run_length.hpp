@@ -9,7 +9,7 @@ namespace flurm::model {
 /// The time limit, in minutes, with which a pending job would start at `now`: a deadline can shorten it.
 inline std::uint32_t time_limit_at_start(const Job& job, const Partition& partition, TimeS now) {
   const std::uint32_t minutes = time_limit_in(job, partition);
-  if (!job.request->deadline) return minutes;
+  if (!job.request->deadline || minutes == 0) return minutes;
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>((job.request->deadline - now) / 60, 1, minutes));
 }
 

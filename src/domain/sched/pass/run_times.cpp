@@ -20,7 +20,8 @@ std::int64_t RunTimes::planned_s(const QueueEntry& entry) {
 
 std::int64_t RunTimes::predicted_s(const model::Job& job, std::int64_t limit_s) const {
   const model::RunHistory* history = in_.view.run_history.find(job.request->user_id);
-  return history ? std::clamp<std::int64_t>(history->predict_s(job.time_limit).value_or(limit_s), 1, limit_s) : limit_s;
+  if (!history || limit_s < 1) return limit_s;
+  return std::clamp<std::int64_t>(history->predict_s(job.time_limit).value_or(limit_s), 1, limit_s);
 }
 
 double RunTimes::current_coverage(std::uint32_t uid) {
