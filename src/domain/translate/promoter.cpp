@@ -7,7 +7,9 @@
 #include "acct/limit_kinds.hpp"
 #include "acct/promotion.hpp"
 #include "acct/same_books.hpp"
+#include "base/words.hpp"
 #include "state/accounting/accounting.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/apply.hpp"
 #include "state/rules.hpp"
 
@@ -35,6 +37,14 @@ std::vector<acct::Breach> new_breaches(const acct::Policy& policy, acct::Claiman
     return std::ranges::count(present, each.text, &acct::Breach::text) != 0;
   });
   return found;
+}
+
+bool waits_for_quota(const model::Job& job, TimeS now) {
+  using enum model::JobReason;
+  const bool may_start_next = job.reason == none || job.reason == resources || job.reason == priority ||
+                              !acct::limit_reason_name(static_cast<std::uint32_t>(job.reason)).empty();
+  return job.request->qos_list.empty() && job.priority != 0 && job.dependencies.empty() &&
+         job.request->begin_time <= now && may_start_next;
 }
 
 }  // namespace
@@ -88,6 +98,38 @@ void Promoter::follow_jobs(const state::ClusterState& state) {
   active_ = state.active;
 }
 
+const std::vector<Promoter::Rival>& Promoter::rivals(const state::ClusterState& state, TimeS now) {
+  constexpr std::size_t kRivalsOfAssocMax = 8;
+  if (rivals_) return *rivals_;
+  rivals_.emplace();
+  std::map<std::pair<std::uint32_t, std::uint32_t>, std::size_t> counts;
+  state.pending.for_each([&](std::uint64_t, const auto& job) {
+    if (!waits_for_quota(*job, now) || ++counts[{job->assoc, job->qos}] > kRivalsOfAssocMax) return true;
+    const std::vector<std::string_view> names = split_names(job->partition);
+    const model::Partition* partition = names.empty() ? nullptr : state.partition(names.front());
+    if (!partition || budget::worst_shortfall(state::quote_request(state, *job, now))) return true;
+    acct::Claimant claim = acct::claimant(*job, acct::partition_qos(*books_, partition));
+    claim.time_limit = model::time_limit_in(*job, *partition);
+    claim.tres = state::requested_tres(state, *job->request, job->buffer.get(), partition);
+    rivals_->push_back({{job->submit_time, job->id}, std::move(claim)});
+    return true;
+  });
+  return *rivals_;
+}
+
+bool Promoter::takes_room_of_older_job(const state::ClusterState& state, const acct::Policy& policy,
+                                       const model::Job& job, const acct::Claimant& promoted, TimeS now) {
+  const auto admits = [](const acct::Policy& limits, const acct::Claimant& claim) {
+    return limits.before(claim) == 0 && limits.after(claim) == 0;
+  };
+  acct::Policy afterwards = policy;
+  afterwards.begin(promoted);
+  return std::ranges::any_of(rivals(state, now), [&](const Rival& each) {
+    return each.claim.qos == promoted.qos && each.submitted < Turn(job.submit_time, job.id) &&
+           !admits(afterwards, each.claim) && admits(policy, each.claim);
+  });
+}
+
 std::uint32_t Promoter::try_job(state::ClusterState& state, const acct::Policy& policy, JobId id, Wait& wait,
                                 TimeS now) {
   const auto job = state.active.get(id.v);
@@ -110,7 +152,10 @@ std::uint32_t Promoter::try_job(state::ClusterState& state, const acct::Policy& 
     const bool has_limits = settings_.enforce & model::enforce_flag::limits;
     const auto breaches = has_limits ? new_breaches(policy, claim, qos->id) : std::vector<acct::Breach>();
     if (breaches.empty()) {
-      std::ignore = state::apply(state, {now, promotion_command({{id, job->restart_count, qos->id}})});
+      acct::Claimant promoted = claim;
+      promoted.qos = qos->id;
+      if (!has_limits || !takes_room_of_older_job(state, policy, *job, promoted, now))
+        std::ignore = state::apply(state, {now, promotion_command({{id, job->restart_count, qos->id}})});
       if (state.job(id)->qos == qos->id) return qos->id;
     } else {
       wait.scopes.push_back(breaches.front().scope);
@@ -134,6 +179,7 @@ std::vector<sched::Promotion> Promoter::promote(state::ClusterState& state, Time
     if ((wait.until && wait.until <= now) || std::ranges::any_of(wait.scopes, is_released)) wait = {};
   released_.clear();
   refused_.clear();
+  rivals_.reset();
 
   std::vector<sched::Promotion> promotions;
   std::optional<acct::Policy> policy;

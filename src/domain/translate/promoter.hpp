@@ -1,10 +1,11 @@
 // translate/promoter.hpp — finds the borrowers whose quota has freed up, before a scheduling pass.
 //
-// They go before all pending jobs, so that an account does not start a new job within its quota while an older one
-// stays preemptible.
+// They go before pending jobs, so that an account does not start a new job within its quota while an older one stays
+// preemptible. Only older jobs that cannot borrow go first, because they would otherwise never start.
 #pragma once
 #include <array>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 
@@ -39,11 +40,21 @@ class Promoter {
   using Turn = std::pair<TimeS, JobId>;
   /// The association, QOS, user, time limit, overridden limits, TRES, and then partition, reservation and QOS list.
   using Kind = std::tuple<std::array<std::uint32_t, 5>, acct::TresCounts, std::array<std::string, 3>>;
+  /// A pending job with one QOS.
+  struct Rival {
+    Turn submitted;
+    acct::Claimant claim;
+  };
 
   void forget();
   void follow_rules(const state::ClusterState& state);
   void follow_jobs(const state::ClusterState& state);
   void wake(const state::ClusterState& state, const model::Job& released);
+  /// The first few of each association. They are collected once in a call, and only if a borrower could be promoted.
+  const std::vector<Rival>& rivals(const state::ClusterState& state, TimeS now);
+  /// `policy` does not count `job`.
+  bool takes_room_of_older_job(const state::ClusterState& state, const acct::Policy& policy, const model::Job& job,
+                               const acct::Claimant& promoted, TimeS now);
   /// Returns the QOS to which the job has moved, or 0.
   std::uint32_t try_job(state::ClusterState& state, const acct::Policy& policy, JobId id, Wait& wait, TimeS now);
 
@@ -56,8 +67,9 @@ class Promoter {
 
   acct::Running running_;
   std::map<Turn, Wait> borrowers_;
-  std::map<Kind, Wait> refused_;      // in this call; equal borrowers would be refused too
-  std::set<std::uint64_t> released_;  // scopes, since the borrowers were last tested
+  std::map<Kind, Wait> refused_;              // in this call; equal borrowers would be refused too
+  std::optional<std::vector<Rival>> rivals_;  // in this call
+  std::set<std::uint64_t> released_;          // scopes, since the borrowers were last tested
 };
 
 }  // namespace flurm::ctld

@@ -7,6 +7,18 @@
 #include "sched/select/topology.hpp"
 
 namespace flurm::sched {
+namespace {
+
+/// Whether limits and budgets admit a component after those that have their `places`.
+bool is_admitted(const PassInput& in, AssocLimits accounting, const auto& places, const QueueEntry& entry,
+                 const Holding& holding) {
+  for (const auto& [other, held] : places) accounting.begin(in.job_of(*other), other->partition, held);
+  const model::Job& job = in.job_of(entry);
+  return accounting.before(job, entry.partition) == model::JobReason::none &&
+         accounting.after(job, entry.partition, holding) == model::JobReason::none;
+}
+
+}  // namespace
 
 using model::JobReason;
 
@@ -129,15 +141,19 @@ JobReason HetJobs::place(const QueueEntry& first, const Component& component, Tr
     if (outcome == Outcome::placed) parts_.capacity.limit_fit().obey(job, shape, fits_on, holding);
     placer.bar(nullptr);
     may_ever_fit = may_ever_fit || outcome != Outcome::never || trial.nodes.any();
+    const auto prefers_next_qos = [&](const Holding& held) {
+      return entry != component.back() && !job.request->qos_list.empty() &&
+             !is_admitted(in_, parts_.accounting, trial.places, *entry, held);
+    };
     if (outcome == Outcome::busy && parts_.preemption) {
       if (!trial.preemption) trial.preemption.emplace(*parts_.preemption);
       auto way = trial.preemption->find(*entry, job, parts_.capacity.fit_test(*entry, shape, access, nodes));
-      if (!way) continue;
+      if (!way || prefers_next_qos(way->holding)) continue;
       trial.preemption->take(*way);
       for (const JobId each : way->jobs) trial.preempted.push_back({each, first.id, in_.partition_of(*entry).name});
       trial.at_once = trial.at_once && way->at_once;
       holding = std::move(way->holding);
-    } else if (outcome != Outcome::placed) {
+    } else if (outcome != Outcome::placed || prefers_next_qos(holding)) {
       continue;
     }
     if (!parts_.licenses.take_from(trial.licenses, *entry, holding)) return JobReason::licenses;
