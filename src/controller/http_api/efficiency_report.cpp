@@ -2,6 +2,7 @@
 #include "http_api/efficiency_report.hpp"
 
 #include <algorithm>
+#include <map>
 #include <span>
 
 #include "acct/job.hpp"
@@ -43,6 +44,8 @@ class EndedRuns {
       count += added.value_or(0);
       if (added) end = begin;
     }
+    // One without a batch step may be the rest of a run that began earlier.
+    for (const auto& [key, record] : unjoined_) add_record(record, sums, !has_batch_step(record));
     return end;
   }
 
@@ -51,10 +54,44 @@ class EndedRuns {
   Result<std::size_t> add_period(TimeS begin, TimeS end, Efficiency& sums) {
     condition_.usage_start = begin;
     condition_.usage_end = end;
-    FLURM_TRY(const std::vector<wire::JobRec> records, reader_.jobs(condition_));
-    for (const wire::JobRec& each : records)
-      if (each.end >= begin && each.end < end && is_visible(each)) add_record(each, sums);
+    FLURM_TRY(std::vector<wire::JobRec> records, reader_.jobs(condition_));
+    std::ranges::sort(records, std::greater(), &wire::JobRec::submit);
+    for (wire::JobRec& each : records)
+      if (each.end >= begin && each.end < end && is_visible(each)) take(std::move(each), sums);
+    std::erase_if(unjoined_, [&](const auto& each) {
+      const bool is_whole = each.second.submit >= begin;
+      if (is_whole) add_record(each.second, sums);
+      return is_whole;
+    });
     return records.size();
+  }
+
+  /// A promotion or a new size ends a record, and begins another that is submitted and started at that moment. The
+  /// later one must be taken first. Steps stay in the record in which they began.
+  void take(wire::JobRec record, Efficiency& sums) {
+    if (record.state & acct::job_resizing_flag) {
+      auto rest = unjoined_.extract({record.jobid, record.end});
+      if (!rest) return;  // the run has not ended in the report's period
+      if (rest.mapped().tres_alloc_str == record.tres_alloc_str)
+        record = joined(record, std::move(rest.mapped()));
+      else
+        add_record(rest.mapped(), sums, true);
+    }
+    if (record.submit != record.start) return add_record(record, sums);
+    const std::pair key(record.jobid, record.submit);
+    unjoined_.emplace(key, std::move(record));
+  }
+
+  static wire::JobRec joined(const wire::JobRec& first, wire::JobRec rest) {
+    rest.submit = first.submit;
+    rest.start = first.start;
+    rest.elapsed += first.elapsed;
+    rest.steps.insert(rest.steps.begin(), first.steps.begin(), first.steps.end());
+    return rest;
+  }
+
+  static bool has_batch_step(const wire::JobRec& record) {
+    return std::ranges::any_of(record.steps, [](const auto& step) { return step.step_id.step_id == kBatchStep; });
   }
 
   bool is_visible(const wire::JobRec& record) const {
@@ -62,20 +99,27 @@ class EndedRuns {
            asked_.viewer.may(Action::view_usage, {.uid = record.uid, .account = record.account});
   }
 
-  void add_record(const wire::JobRec& record, Efficiency& sums) {
+  void add_record(const wire::JobRec& record, Efficiency& sums, bool is_part = false) {
     model::Job job = job_of_record(*asked_.state, names_, record);
     if (!job.allocation) return;
     if (!state::measures_memory(asked_.config->job_acct_gather_type)) job.used.node_memory_bytes = 0;
     std::uint64_t tasks = 1;
     for (const wire::StepRec& step : record.steps) tasks = std::max<std::uint64_t>(tasks, step.ntasks);
-    sums.add(job, state::end_of_run(job), tasks);
+    sums.add(job, is_part ? state::RunEnd::unfinished : state::end_of_run(job), tasks);
   }
 
   AccountingReader& reader_;
   UserNames names_;
   const Asked& asked_;
   wire::JobCond condition_;
+  std::map<std::pair<std::uint32_t, TimeS>, wire::JobRec> unjoined_;  // may be the rest of a run; by ID and submit time
 };
+
+void add_subaccounts(const State& state, std::vector<std::string>& accounts) {
+  for (std::size_t i = 0; i < accounts.size(); ++i)
+    if (const acct::Assoc* parent = state.books->account_assoc(state.settings.cluster_name, accounts[i]))
+      for (const acct::Assoc* each : state.books->sub_accounts(parent->id)) accounts.push_back(each->account);
+}
 
 Json use_json(const UseOfRequest& use) {
   const auto rounded = [](double value) { return std::round(value * 1000) / 1000; };
@@ -170,6 +214,7 @@ Result<Report> efficiency_report(AccountingReader& reader, auth::Users& users, c
   FLURM_TRY_VOID(check_parameters(asked, "since, until, days, user, account, format"));
   FLURM_TRY(const ReportPeriod period, report_period(asked, io::now(), 7));
   FLURM_TRY(wire::JobCond condition, ended_jobs_of(users, asked));
+  add_subaccounts(*asked.state, condition.acct_list);
   Efficiency sums;
   FLURM_TRY(const TimeS since, EndedRuns(reader, users, asked, std::move(condition)).read(period, sums));
 
