@@ -379,6 +379,10 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
       std::string& note = notes[each.option];
       note += fmt::format("{}the site's rules may refuse this", note.empty() ? "" : "; ");
     }
+  // The largest request that fits would reveal a balance.
+  if (std::ranges::count(found.obstacles, sched::Obstacle::About::budget, &sched::Obstacle::about) != 0 &&
+      !BudgetAccess(state, viewer).sees_budgets_of(job, now))
+    found.remedies.clear();
   add_other_obstacles(state, config, job, now, found);
   Report report = Explainer(state, viewer, job, now).waiting(found, notes);
   if (!array) return report;

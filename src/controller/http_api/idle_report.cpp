@@ -144,10 +144,10 @@ std::string idle_summary(const IdleHistory& history, ReportPeriod period, const 
 
 Result<Report> idle_report(const Asked& asked, TimeS now) {
   const State& state = *asked.state;
-  if (!asked.viewer.may(Action::view_usage))
-    return fail(
-        Errc::access_denied,
-        "only operators can view idle time (PrivateData=usage, or the accounting daemon has not responded yet)");
+  if (!asked.viewer.may(Action::view_usage) || !asked.viewer.may(Action::view_nodes))
+    return fail(Errc::access_denied,
+                "only operators can view idle time (PrivateData=usage or nodes, or the accounting daemon has not "
+                "responded yet)");
   FLURM_TRY_VOID(check_parameters(asked, "since, until, days, format"));
   FLURM_TRY(const ReportPeriod period, report_period(asked, now, 1));
   const auto history = state.idle_history ? state.idle_history : std::make_shared<const IdleHistory>();

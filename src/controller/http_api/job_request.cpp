@@ -41,7 +41,7 @@ std::string options_text(const State& state, const model::Job& job) {
   };
   add("partition", job.partition);
   add("account", r.account);
-  add("qos", r.qos);
+  add("qos", r.qos_list.empty() ? r.qos : r.qos_list);
   add("nodes", r.max_nodes > r.min_nodes && r.max_nodes < kNoVal32 && r.bitflags & model::job_bit::ntasks_set
                    ? fmt::format("{}-{}", r.min_nodes, r.max_nodes)
                    : count(r.min_nodes, kNoVal32));

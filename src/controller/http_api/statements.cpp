@@ -32,7 +32,11 @@ struct Statement {
 class StatementMaker {
  public:
   StatementMaker(const Asked& asked, std::uint32_t month, TimeS now)
-      : viewer_(asked.viewer), access_(*asked.state, asked.viewer), month_(month), now_(now) {}
+      : ledger_(asked.state->budgets.get()),
+        viewer_(asked.viewer),
+        access_(*asked.state, asked.viewer),
+        month_(month),
+        now_(now) {}
 
   Result<std::vector<Statement>> of_all() && {
     for (const Budget* each : access_.visible_budgets()) FLURM_TRY_VOID(add(each->terms().account, *each));
@@ -42,7 +46,8 @@ class StatementMaker {
   /// For each TRES, from the nearest budget that existed in the month, and from those that saw more of its runs.
   Result<std::vector<Statement>> of_account(const std::string& name) && {
     FLURM_TRY(const std::string account, access_.named_account(name));
-    for (const std::string& holder : access_.lineage(account))
+    const std::vector<std::string> holders = access_.lineage(account);
+    for (const std::string& holder : holders)
       for (const Budget* each : access_.budgets_of(holder)) FLURM_TRY_VOID(add(account, *each));
     std::vector<Statement> kept;
     std::map<std::string, Amount> most_by_tres;
@@ -53,10 +58,24 @@ class StatementMaker {
       most->second = cost;
       kept.push_back(std::move(each));
     }
-    return kept;
+    all_ = std::move(kept);
+    FLURM_TRY_VOID(add_former_holders(account, holders));
+    return std::move(all_);
   }
 
  private:
+  /// The account may have been moved since its runs were charged.
+  Result<void> add_former_holders(const std::string& account, const std::vector<std::string>& holders) {
+    if (!ledger_) return {};
+    for (const auto& [key, each] : ledger_->budgets()) {
+      const budget::Month* booked = each->bookings().find(month_);
+      if (!booked || std::ranges::count(holders, key.first) != 0) continue;
+      const auto line = booked->by_spender.lower_bound(budget::Spender(account, ""));
+      if (line != booked->by_spender.end() && line->first.first == account) FLURM_TRY_VOID(add(account, *each));
+    }
+    return {};
+  }
+
   Result<void> add(const std::string& account, const Budget& stored) {
     const Budget present = stored.at(now_);
     const budget::Bookings& bookings = present.bookings();
@@ -79,7 +98,8 @@ class StatementMaker {
     for (const auto& [spender, costs] : month.by_spender) {
       if (!made.balances && std::ranges::count(access_.lineage(spender.first), made.account) == 0) continue;
       made.costs += costs;
-      if (viewer_.may(Action::view_usage, {.user = spender.second, .account = spender.first}))
+      if (const policy::Target target{.user = spender.second, .account = spender.first};
+          viewer_.may(Action::view_usage, target) && viewer_.may(Action::view_users, target))
         made.lines.emplace_back(spender, costs);
       else
         hidden += costs;
@@ -87,6 +107,7 @@ class StatementMaker {
     if (hidden != Costs()) made.lines.emplace_back(budget::Spender(), hidden);
   }
 
+  const budget::Ledger* ledger_;  // null: there never were budgets
   const Viewer& viewer_;
   BudgetAccess access_;
   std::uint32_t month_;

@@ -98,10 +98,14 @@ void LeaderTimer::beat() {
 /// What check_partition_qos() does not refuse: a QOS that is missing at startup, or that was deleted.
 void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
   if (state.books_version == 0) return;
-  if (const Result<void> known = check_default_qos_list(context_.default_qos_list, *state.books); known)
-    missing_default_qos_.clear();
+  Result<void> known = check_default_qos_list(context_.default_qos_list, *state.books);
+  if (state.budgets)
+    for (const auto& [key, each] : state.budgets->budgets())
+      if (known) known = budget::check_qos(each->terms(), *state.books);
+  if (known)
+    missing_job_qos_.clear();
   else
-    missing_default_qos_.set({known.error().text});
+    missing_job_qos_.set({known.error().text});
   const auto told = std::exchange(unknown_qos_, {});
   for (const auto& partition : state.partitions) {
     if (partition->qos.empty() || acct::partition_qos(*state.books, &*partition) != 0) continue;

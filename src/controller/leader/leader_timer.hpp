@@ -39,7 +39,7 @@ class LeaderTimer {
   Absence absence_;
   TimeS boot_time_;  // of this host, as the cluster's clock had it before any leap that is not in the log yet
   std::set<std::pair<std::string, std::string>> unknown_qos_;  // by partition; the log has them already
-  health::Condition missing_qos_, missing_default_qos_;
+  health::Condition missing_qos_, missing_job_qos_;
   bool started_ = false, ticking_ = false, setting_cron_ = false;
 };
 

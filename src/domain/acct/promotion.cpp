@@ -46,7 +46,6 @@ std::vector<const Qos*> promotion_targets(const Books& books, const model::Setti
   if (!preempts_by_qos(settings) || !is_steady || job.het || !job.allocation || !assoc) return {};
   const std::uint32_t admitted_assoc = assoc_for_partition(books, partition, job.assoc, *job.request);
   const auto is_closed = [&](const Qos* qos) {
-    // Job::qos_by_operator is no exception, because a budget sets it for its own QOS.
     if (settings.enforce & model::enforce_flag::qos && std::ranges::count(assoc->qos, qos->id) == 0) return true;
     if (reservation ? !reservation->admits_qos(qos->name) : (qos->flags & qos_flag::req_resv) != 0) return true;
     const bool needs_fair_share = qos->flags & qos_flag::enforce_usage_thres && qos->usage_thres != Qos::kNoFactor;

@@ -56,8 +56,15 @@ Month& Bookings::at(TimeS time) {
   return place != months_.end() && place->month == month ? *place : *months_.insert(place, {.month = month});
 }
 
+void Bookings::grant(TimeS time, Amount amount) {
+  Amount& granted = at(time).granted;
+  granted = std::min(granted + amount, kAmountMax);
+}
+
 void Bookings::expire(TimeS time, Amount amount) {
-  if (amount != 0) at(time).expired += amount;
+  if (amount == 0) return;
+  Amount& expired = at(time).expired;
+  expired = std::min(expired + amount, kAmountMax);
 }
 
 void Bookings::charge(TimeS time, const Spender& spender, const Costs& costs) {

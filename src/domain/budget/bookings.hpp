@@ -43,7 +43,7 @@ class Bookings {
  public:
   static constexpr std::size_t kMonthsMax = 37;
 
-  void grant(TimeS time, Amount amount) { at(time).granted += amount; }
+  void grant(TimeS time, Amount amount);
   void expire(TimeS time, Amount amount);
   void charge(TimeS time, const Spender& spender, const Costs& costs);
   /// Books up to `cost` of what has expired from the month of `since` on as charged instead, and returns that amount.

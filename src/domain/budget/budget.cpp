@@ -69,12 +69,17 @@ TimeS Budget::covers_at(Amount price) const {
   for (const Grant& grant : terms_->grants)
     if (const TimeS renewal = renewal_of(grant, now_)) renewals.push_back(renewal);
   std::ranges::sort(renewals);
-  Budget later = *this;
-  for (const TimeS renewal : renewals) {
-    later.advance(renewal);
-    if (later.funds().remaining() >= price) return renewal;
-  }
-  return {};
+  const auto covers = [&](TimeS time) {
+    Amount remaining = 0;
+    for (const Grant& grant : terms_->grants)
+      if (const std::optional<Period> period = period_from(grant, time); period && period->begin <= time)
+        remaining += grant.amount;
+    for (const Allowance& each : allowances_)
+      if (each.is_open && (!each.period.end || time < each.period.end)) remaining -= each.charged;
+    return remaining >= price;
+  };
+  const auto first = std::ranges::find_if(renewals, covers);
+  return first == renewals.end() ? TimeS() : *first;
 }
 
 TimeS Budget::ends_at() const {

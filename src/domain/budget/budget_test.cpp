@@ -153,6 +153,9 @@ TEST_F(BudgetTest, it_forecasts_its_end_and_the_renewal_that_covers_a_price) {
   EXPECT_EQ(budget.covers_at(100), kFebruary);
   EXPECT_EQ(budget.covers_at(150), kMarch);
   EXPECT_FALSE(budget.covers_at(151));
+  ASSERT_TRUE(set({monthly(), {.name = "extra", .amount = 50, .from = kJanuary + 9 * kDay}}));
+  EXPECT_EQ(budget.covers_at(125), kJanuary + 9 * kDay);
+  EXPECT_EQ(budget.covers_at(126), kFebruary);
 }
 
 TEST_F(BudgetTest, it_warns_once_in_a_period) {

@@ -47,6 +47,12 @@ std::vector<const Budget*> Ledger::covering(const acct::Books& books, std::uint3
   return found;
 }
 
+bool Ledger::moves_to(std::uint32_t qos, const acct::Books& books, std::uint32_t assoc, TimeS now) const {
+  const acct::Qos* named = books.qos.find_live(qos);
+  return named && std::ranges::any_of(covering(books, assoc, "", now),
+                                      [&](const Budget* each) { return each->terms().qos == named->name; });
+}
+
 Funds Ledger::funds_of(const Budget& budget, TimeS now) const {
   Funds funds = budget.funds_at(now);
   if (lacks_charges_) funds.set_aside = funds.remaining();

@@ -63,6 +63,8 @@ class Ledger {
   /// for an association that is not known.
   std::vector<const Budget*> covering(const acct::Books& books, std::uint32_t assoc, std::string_view account,
                                       TimeS now) const;
+  /// Whether one of those moves jobs to `qos` when it is empty. The association then needs no access to that QOS.
+  bool moves_to(std::uint32_t qos, const acct::Books& books, std::uint32_t assoc, TimeS now) const;
   /// As Budget::funds_at(), but nothing is available while the ledger lacks charges.
   Funds funds_of(const Budget& budget, TimeS now) const;
   /// One for each of the covering budgets. The run can start if all cover it.

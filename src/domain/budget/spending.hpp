@@ -13,6 +13,8 @@ class Spending {
 
   /// As Ledger::quote().
   std::vector<Quote> quote(const Demand& demand) const;
+  /// As Ledger::moves_to().
+  bool moves_to(std::uint32_t qos, std::uint32_t assoc) const { return ledger_.moves_to(qos, books_, assoc, now_); }
   /// The run starts, and sets its worst case aside.
   void take(const Demand& demand);
 

@@ -6,6 +6,7 @@
 
 #include "acct/tres_name.hpp"
 #include "base/time_zone.hpp"
+#include "base/words.hpp"
 #include "codec/archive.hpp"
 #include "fmt/format.h"
 
@@ -85,8 +86,10 @@ Result<void> check_form(const Terms& terms) {
   if (terms.warn_percent >= 100) return fail(Errc::einval, "the warning level must be below 100 %");
   for (const Grant& grant : terms.grants) {
     FLURM_TRY_VOID(check_grant(grant));
-    if (terms.grant(grant.name) != &grant)
-      return fail(Errc::einval, "account {} already has a grant of {} named {}", terms.account, terms.tres, grant.name);
+    const Grant& first =
+        *std::ranges::find_if(terms.grants, [&](const Grant& each) { return same_word(each.name, grant.name); });
+    if (&first != &grant)
+      return fail(Errc::einval, "account {} already has a grant of {} named {}", terms.account, terms.tres, first.name);
   }
   return {};
 }
@@ -100,9 +103,14 @@ Result<void> check_names(const Terms& terms, const acct::Books& books, const std
   if (std::ranges::count(names, terms.tres) == 0)
     return fail(Errc::einval, "{} is not a TRES that jobs are allocated; AccountingStorageTRES has {}", terms.tres,
                 fmt::join(names, ", "));
-  if (const acct::Qos* qos = books.find_qos(terms.qos); !terms.qos.empty() && (!qos || qos->deleted))
-    return fail(Errc::invalid_qos, "there is no QOS {}", terms.qos);
-  return {};
+  return check_qos(terms, books);
+}
+
+Result<void> check_qos(const Terms& terms, const acct::Books& books) {
+  if (terms.qos.empty()) return {};
+  if (const acct::Qos* qos = books.find_qos(terms.qos); qos && !qos->deleted) return {};
+  return fail(Errc::invalid_qos, "there is no QOS {}, to which the {} budget of account {} is to move jobs", terms.qos,
+              terms.tres, terms.account);
 }
 
 std::string hours_text(Amount amount) {

@@ -65,6 +65,8 @@ struct Terms {
 Result<void> check_form(const Terms& terms);
 /// Checks that the account, the TRES and the QOS exist. Errors: invalid_account, invalid_qos, einval.
 Result<void> check_names(const Terms& terms, const acct::Books& books, const std::string& cluster);
+/// Only the QOS, which can be deleted later. Errors: invalid_qos.
+Result<void> check_qos(const Terms& terms, const acct::Books& books);
 
 /// "1,250.5 billing hours", "0.02 gres/gpu hours". Nothing above zero is shown as zero.
 std::string amount_text(Amount amount, std::string_view tres);

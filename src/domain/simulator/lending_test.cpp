@@ -88,6 +88,23 @@ TEST_F(Lending, the_oldest_borrower_is_promoted_before_a_pending_job_starts) {
   EXPECT_EQ(start_s(4), 100);
 }
 
+TEST_F(Lending, an_older_job_that_cannot_borrow_goes_before_a_promotion) {
+  add("a", 0, 8, 100);
+  add("a", 1, 8, 50, "own");
+  add("a", 2, 8);
+  add("a", 3, 8, 50, "own");
+  run();
+  EXPECT_EQ(start_s(1), 100);
+  EXPECT_EQ(promotions(), "0010");
+  EXPECT_EQ(start_s(3), 2 + kLongS);
+}
+
+TEST_F(Lending, a_component_of_a_heterogeneous_job_borrows_what_exceeds_the_quota) {
+  for (const char* id : {"1+0", "1+1"}) jobs_[add("a", 0, 8)].id = id;
+  run();
+  EXPECT_EQ(outcome_.jobs.at(1).fate, Fate::completed);
+}
+
 TEST_F(Lending, nothing_is_promoted_without_preemption_between_the_qos) {
   further_lines_ = "QOS - 'own':MaxTRESPerAccount=cpu=8\n";
   add("a", 0, 8, 100);
@@ -263,6 +280,29 @@ TEST_F(Lending, a_job_moves_to_the_qos_of_an_empty_budget) {
   EXPECT_LE(start_s(0), 1);
   EXPECT_EQ(outcome_.jobs[0].fate, Fate::completed);
   EXPECT_EQ(promotions(), "0") << "The budget does not cover it in own.";
+}
+
+TEST_F(Lending, a_recorded_job_may_have_run_in_the_qos_of_an_empty_budget) {
+  further_lines_ =
+      "QOS - 'free'\nParent - 'a'\nUser - 'a'\n#FLURM Grant - 'a':Name='base':Amount=1h\n"
+      "#FLURM Budget - 'a':WhenEmpty=qos:free\n";
+  add("a", 0, 8, kLongS, "free");
+  run();
+  EXPECT_EQ(outcome_.jobs[0].fate, Fate::completed);
+}
+
+TEST_F(Lending, a_job_that_the_budget_covers_only_as_a_borrower_is_not_told_that_it_never_starts) {
+  further_lines_ = "QOS - 'borrow':UsageFactor=0.5\n#FLURM Grant - 'a':Name='base':Amount=5h\n";
+  for (int i = 0; i < 4; ++i) add("c", 0, 8);
+  add("a", 10, 8);
+  std::optional<sched::Certainty> told;
+  run([&](const state::ClusterState& state) {
+    sched::Planner planner;
+    if (state.now == kBegin + 10)
+      told = sched::assess(planner, ctld::scheduler_view(state), {}, JobId{5}, state.now).certainty;
+  });
+  EXPECT_NE(told.value_or(sched::Certainty::never), sched::Certainty::never);
+  EXPECT_EQ(start_s(4), kLongS);
 }
 
 /// Checks each state of a simulation, by its own count of CPUs.

@@ -156,7 +156,8 @@ class Replay {
     begin_times_.erase(begin_times_.begin(), begin_times_.upper_bound(state_.now));
     PersistentMap<model::Job>::diff(watched_, state_.pending, [&](std::uint64_t, const auto& old, const auto& job) {
       // An empty budget has added its QOS after the last pass.
-      if (job && job->qos_by_operator && (!old || old->request->qos_list != job->request->qos_list))
+      if (job && state_.budgets && !job->request->qos_list.empty() &&
+          (!old || old->request->qos_list != job->request->qos_list))
         begin_times_.insert(state_.now + 1);
       if (job && job->request->begin_time > state_.now) begin_times_.insert(job->request->begin_time);
       if (job) watch_pause(model::retry_paused_until(*job));

@@ -184,7 +184,8 @@ Result<void> add_budgets(state::ClusterState& state, const workload::ListedBudge
   for (const auto& [key, listed] : budgets) {
     budget::Terms& terms = change->put.emplace_back(listed.terms);
     budget::fill_beginnings(terms, nullptr, state.now);
-    FLURM_TRY_VOID(budget::check_names(terms, *state.books, state.settings.cluster_name));
+    if (const Result<void> known = budget::check_names(terms, *state.books, state.settings.cluster_name); !known)
+      return fail(known.error().code, "line {} of the accounts: {}", listed.line, known.error().text);
   }
   FLURM_TRY_VOID(execute(state, state::ChangeBudgets{std::move(change)}));
   notes.emplace_back(

@@ -54,6 +54,20 @@ wire::JobDesc describe_job(const workload::Job& job, std::size_t tasks, bool is_
   return desc;
 }
 
+const acct::Assoc* assoc_of(const state::ClusterState& state, const workload::Request& request) {
+  const std::string &cluster = state.settings.cluster_name, user = conf::lower(request.user);
+  return request.account.empty() ? state.books->default_assoc(cluster, user)
+                                 : state.books->user_assoc(cluster, request.account, user);
+}
+
+/// The job ran in a QOS that it cannot have requested, because its budget was empty.
+bool was_moved_by_budget(const state::ClusterState& state, const workload::Request& request) {
+  const acct::Qos* qos = state.budgets ? state.books->find_qos(request.qos) : nullptr;
+  const acct::Assoc* assoc = qos ? assoc_of(state, request) : nullptr;
+  return assoc && std::ranges::count(assoc->qos, qos->id) == 0 &&
+         state.budgets->moves_to(qos->id, *state.books, assoc->id, state.now);
+}
+
 }  // namespace
 
 std::span<const workload::Job> first_submission(std::span<const workload::Job> jobs) {
@@ -82,14 +96,16 @@ Submitter::Submitter(state::ClusterState& state, const conf::Config& config, sch
 bool Submitter::may_be_default_qos(const workload::Request& request) const {
   if (request.qos.empty() || std::ranges::count(split_names(default_qos_list_), request.qos) != 0) return true;
   const acct::Books& books = *state_.books;
-  const std::string &cluster = state_.settings.cluster_name, user = conf::lower(request.user);
-  const acct::Assoc* assoc =
-      request.account.empty() ? books.default_assoc(cluster, user) : books.user_assoc(cluster, request.account, user);
-  const acct::Qos* usual = books.qos.find(state::qos_for(books, assoc, "").value_or(0));
+  const acct::Qos* usual = books.qos.find(state::qos_for(books, assoc_of(state_, request), "").value_or(0));
   return usual && usual->name == request.qos;
 }
 
 Result<state::SubmitJob> Submitter::validate(const workload::Job& job, std::size_t tasks) {
+  if (was_moved_by_budget(state_, job.request)) {
+    workload::Job submitted = job;
+    submitted.request.qos.clear();
+    return validate(submitted, tasks);
+  }
   const workload::Request& request = job.request;
   const std::uint32_t uid =
       user_ids_.try_emplace(request.user, static_cast<std::uint32_t>(user_ids_.size())).first->second;

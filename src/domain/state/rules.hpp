@@ -303,6 +303,8 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   judges_gpus = 22,
   /// The output, accounting and mail name the cause of an end or a retry.
   names_causes = 22,
+  /// Accounting learns of a resumption also if the same command suspends the job again.
+  reports_each_resumption = 22,
 };
 
 constexpr std::uint16_t first_format(Rule rule) { return std::to_underlying(rule); }

@@ -42,11 +42,22 @@ class BudgetLineReader {
     FLURM_TRY(DumpLine line, parse_dump_line(text.substr(kBudgetMark.size()), number, continues_budget_value));
     if (line.kind != "grant" && line.kind != "budget")
       return fail(Errc::einval, "expected Grant or Budget after {}, and then - 'ACCOUNT'", kBudgetMark);
+    const bool names_tres = line.record.contains("tres");
     FLURM_TRY(budget::Terms* const terms, terms_of(line));
+    if (line.kind == "budget" && !names_tres) without_tres_.emplace_back(terms->key(), number);
     return line.kind == "grant" ? put_grant(*terms, line) : put_budget(*terms, line);
   }
 
-  ListedBudgets finish() && { return std::move(listed_); }
+  /// A Budget line that was meant for another TRES would make an empty budget of billing, which stops all jobs.
+  Result<ListedBudgets> finish() && {
+    for (const auto& [key, number] : without_tres_)
+      if (listed_.at(key).terms.grants.empty())
+        return fail(Errc::einval,
+                    "line {}: the file has no grant of billing for account {}; name the budget's TRES, such as "
+                    "TRES=gres/gpu or TRES=billing",
+                    number, key.first);
+    return std::move(listed_);
+  }
 
  private:
   Result<budget::Terms*> terms_of(DumpLine& line) {
@@ -87,6 +98,7 @@ class BudgetLineReader {
   const SpellKey& spell_;
   ListedBudgets listed_;
   std::set<budget::Key> with_budget_line_;
+  std::vector<std::pair<budget::Key, std::size_t>> without_tres_;  // Budget lines, and their numbers
 };
 
 }  // namespace
@@ -101,8 +113,8 @@ Result<ListedBudgets> read_budget_lines(std::string_view text, const SpellKey& s
 }
 
 std::string budget_lines(const budget::Terms& terms) {
-  const std::string subject =
-      fmt::format("'{}'{}", terms.account, terms.tres == "billing" ? "" : ":TRES='" + terms.tres + "'");
+  const std::string subject = fmt::format(
+      "'{}'{}", terms.account, terms.tres == "billing" && !terms.grants.empty() ? "" : ":TRES='" + terms.tres + "'");
   std::string text;
   if (terms.grants.empty() || terms.when_empty != budget::WhenEmpty::hold ||
       terms.warn_percent != budget::Terms().warn_percent)

@@ -50,6 +50,14 @@ TEST(BudgetLines, AGrantBeginsWithTheCalendarPeriodAndKeepsThat) {
   }
 }
 
+TEST(BudgetLines, ABudgetWithoutGrantsMustNameItsTres) {
+  const auto listed =
+      read_budget_lines("#FLURM Grant - 'a':TRES=gres/gpu:Name=b:Amount=1h\n#FLURM Budget - 'a':WhenEmpty=reject\n");
+  ASSERT_FALSE(listed);
+  EXPECT_TRUE(listed.error().text.starts_with("line 2: the file has no grant of billing")) << listed.error().text;
+  EXPECT_TRUE(read_budget_lines(budget_lines({.account = "a"})));
+}
+
 TEST(BudgetLines, ReadsWhatItWrites) {
   const auto listed = read_budget_lines(
       "# FLURM manages this file\r\nAccount - 'physics'\r\n##FLURM Grant - 'old':Name=a:Amount=1h\r\n"

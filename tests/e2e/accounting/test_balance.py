@@ -7,6 +7,7 @@ import pty
 import subprocess
 import unittest
 
+from harness.cluster import wait_for
 from harness.funded import COORDINATOR, GRANTS, OPERATOR, OUTSIDER, Funded
 from harness.labs import ANN, BOB, SLEEP
 from harness.observed import OPENAPI, check
@@ -44,6 +45,7 @@ class Budgets(unittest.TestCase):
         self.assertIn("can cost 4 billing hours, and the budget of account lab has 3 left",
                       self.c.refused("sbatch", "-t240", *SLEEP, user=OUTSIDER))
         for line, cause in (("grant lab 5000", "write 5000h"), ("grant lab 1,000h", "ambiguous"),
+                            ("grant lab 1h --name=Grant-2", "already has"),
                             ("grant lab 1h --name=grant-2", "already has"), ("grant lba 1h", "no account lba"),
                             ("grant lab 1h --tres=gpu", "gres/gpu"), ("grant lab 1h --until=2020-01-01", "expired"),
                             ("change lab base --amount=1h", "no grant"), ("set chem --warn-at=5%", "has no billing"),
@@ -125,7 +127,7 @@ class Budgets(unittest.TestCase):
                          (6942585600, 5 * 3600))
         self.assertIn("2 remain", told["obstacles"][0]["detail"])
         told = c.report("explain", str(job), user=ANN)
-        self.assertEqual((told["obstacles"][0]["detail"], "price" in told), ("", False))
+        self.assertEqual((told["obstacles"][0]["detail"], "price" in told, told["remedies"]), ("", False, []))
 
     def test_the_balance_and_a_running_job(self):
         job = self.c.start_job("-G1", "--qos=borrow", user=BOB)
@@ -168,6 +170,17 @@ class Budgets(unittest.TestCase):
         self.assertEqual(rows[0]["account"], "'@sum(1)")
         self.assertIn(("charged", "chem", BOB, f"{bobs['charged_seconds'] / 3600:.4f}"),
                       [(row["item"], row["job_account"], row["user"], row["hours"]) for row in rows])
+
+
+class Statements(unittest.TestCase):
+    def test_they_hide_users_and_outlast_a_move(self):
+        c = self.enterContext(Funded("PrivateData=users"))
+        (seen,) = c.report("balance", "science", "--statement", user=OUTSIDER)["statements"]
+        self.assertEqual([each["user"] for each in seen["lines"]], [""])
+        before = c.report("balance", "chem", "--statement")
+        c.sacctmgr("modify", "account", "chem", "set", "parent=root")
+        wait_for(lambda: not c.price("-t1", user=BOB), 30, "the move")
+        self.assertEqual(c.report("balance", "chem", "--statement"), before)
 
 
 if __name__ == "__main__":

@@ -15,8 +15,8 @@ OTHER_ENDS = ("COMPLETED", "FAILED", "CANCELLED", "REQUEUED", "RESIZING")
 
 class Site(Administered, Accounted):
     def __init__(self, controllers=1):
-        super().__init__(2, "KillWait=1\nBatchStartTimeout=1\n", enforce="associations,qos", ours=True,
-                         controllers=controllers)
+        super().__init__(2, "KillWait=1\nBatchStartTimeout=1\nSchedulerParameters=permit_job_expansion\n",
+                         enforce="associations,qos", ours=True, controllers=controllers)
         program = Path(self.folder, "mail")
         program.write_text(f'#!/bin/sh\n(echo "$3: $2"; cat) >> {self.work}/mails\n')
         program.chmod(0o755)
@@ -106,6 +106,75 @@ class Rules(unittest.TestCase):
         covered = c.gated("poor", "never", "-t9")
         self.assertEqual(c.wait_state(covered, "RUNNING")["QOS"], "normal")
         self.assertEqual(c.balance("poor")["set_aside_seconds"], 540)
+
+    def test_a_moved_job_gets_only_the_qos_of_its_budget(self):
+        c = self.c
+        c.add_account("moving")
+        c.sacctmgr("add", "qos", "spare")
+        c.sacctmgr("add", "qos", "gone")
+        c.budget("grant moving 1min")
+        c.budget("set moving --when-empty=qos:spare")
+        job = c.gated("moving", "never")
+        self.assertEqual(c.wait_state(job, "RUNNING")["QOS"], "spare")
+        self.assertIn("Invalid qos", c.refused("sbatch", "-Amoving", "-t1", "--qos=spare,normal", "--wrap=true",
+                                               user=USER))
+        c.sacctmgr("modify", "account", "moving", "set", "qos=gone", "defaultqos=gone")
+        wait_for(lambda: "gone" in c.job(c.gated("moving", "never", "-H"))["QOS"], 30, "the new QOS")
+        c.budget("remove --yes moving")
+        c.run("scontrol", "requeue", job)
+        c.start_now(job)
+        c.wait_reason(job, "InvalidQOS")
+
+    def test_a_deleted_qos_is_reported(self):
+        c = self.c
+        c.add_account("stranded")
+        c.sacctmgr("add", "qos", "brief")
+        c.budget("grant stranded 1min")
+        c.budget("set stranded --when-empty=qos:brief")
+        c.sacctmgr("delete", "qos", "brief")
+        wait_for(lambda: "no QOS brief" in c.try_run(c.bin + "/flurm", "health").stdout, 30, "the problem")
+        self.assertIn("cannot start without a further grant",
+                      c.try_run("sbatch", "-Astranded", "-t10", "--wrap=true", user=USER).stderr)
+        c.budget("remove --yes stranded")
+
+    def test_no_change_of_a_job_escapes_the_budget(self):
+        c = self.c
+        c.add_account("tight")
+        c.budget("grant tight 15min")
+        first = c.has_run(c.gated("tight", "never", "-wn1"))
+        c.run("sh", "-c", f"salloc --no-shell -Jmore -Atight -t10 --mem=1 -wn2 -c2 -dexpand:{first} >/dev/null 2>&1 &",
+              user=USER)
+        ((more,),) = wait_for(lambda: c.squeue("%i", "-nmore"), 30, "the allocation")
+        c.wait_reason(more, "AssocGrpBillingMinutes")
+        c.run("scontrol", "update", f"jobid={more}", "timelimit=1")
+        c.wait_state(more, "RUNNING")
+        self.assertIn("accounting/QOS policy", c.refused("scontrol", "update", f"jobid={more}", "numnodes=0"))
+        c.add_account("empty")
+        c.budget("grant empty 0h")
+        short = c.gated("empty", "never", "-H")
+        c.run("scontrol", "update", f"jobid={short}", "timelimit=0", user=USER)
+        c.run("scontrol", "release", short)
+        c.wait_reason(short, "AssocGrpBillingMinutes")
+
+    def test_a_time_limit_of_zero_with_a_deadline(self):
+        c = self.c
+        job = c.submit("-H", "-t10", "--deadline=now+1hour", "-o/dev/null", "--wrap=true")
+        c.run("scontrol", "update", f"jobid={job}", "timelimit=0")
+        c.run("scontrol", "release", job)
+        wait_for(lambda: c.state(job) in ("COMPLETED", "TIMEOUT"), 30, "its end")
+
+    def test_a_heterogeneous_job_is_priced_as_a_whole(self):
+        c = self.c
+        c.add_account("whole")
+        c.sacctmgr("add", "qos", "rest")
+        c.budget("grant whole 15min")
+        c.budget("set whole --when-empty=reject")
+        words = "-Awhole -t10 --mem=1 -o/dev/null : -Awhole -t10 --mem=1 --wrap=true".split()
+        self.assertIn("accounting/QOS policy", c.refused("sbatch", *words, user=USER))
+        c.budget("set whole --when-empty=qos:rest")
+        job = c.submit(*words, user=USER)
+        wait_for(lambda: c.squeue("%q %T", "-tall", "-j", job) == [["normal", "COMPLETED"], ["rest", "COMPLETED"]], 30,
+                 "the run")
 
     def test_a_held_job_starts_when_a_grant_begins(self):
         c = self.c

@@ -92,7 +92,8 @@ class Measured(unittest.TestCase):
 
     def test_filters_and_bad_input(self):
         c = self.c
-        for words, runs in ((["--user", BOB], 1), (["--account=LAB"], 5), (["--account=root"], 0),
+        for words, runs in ((["--user", BOB], 1), (["--account=LAB"], 5), (["--account=root"], 5),
+                            (["--account=other"], 0),
                             (["--until", str(int(time.time()) - 3600)], 0), (["--days=366"], 5)):
             self.assertEqual(report(c, "efficiency", *words)["total"]["runs"], runs, words)
         for words, text in (("efficiency --user=nosuch", "unknown user"),
@@ -130,6 +131,8 @@ class Unmeasured(unittest.TestCase):
                 own = report(c, "efficiency", user=BOB)
                 self.assertEqual((own["accounts"][0]["runs"], {each["user"] for each in own["advice"]}), (1, {BOB}))
             self.assertIn("PrivateData=usage", c.refused("flurm", "report", "idle", user=BOB))
+            c.reconfigure("PrivateData=nodes")
+            self.assertIn("only operators", c.refused("flurm", "report", "idle", user=BOB))
 
 
 if __name__ == "__main__":

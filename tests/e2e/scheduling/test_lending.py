@@ -106,6 +106,10 @@ class Lending(unittest.TestCase):
         runs = c.sacct("-XD", "-j", f"{first},{second}", form="QOS,ElapsedRaw")
         self.assertEqual(budget()["charged_seconds"],
                          sum(int(run["ElapsedRaw"]) * {"own": 2, "borrow": 1}[run["QOS"]] for run in runs))
+        efficiency = json.loads(self.flurm("report", "efficiency", "--json"))["total"]
+        self.assertEqual((efficiency["runs"], efficiency["time"]["requested_hours"]), (2, 0.333))
+        self.assertAlmostEqual(efficiency["time"]["used_hours"] * 3600, sum(int(run["ElapsedRaw"]) for run in runs),
+                               delta=1.8)
 
 
 class Simulated(simulation.Case):

@@ -35,7 +35,8 @@ std::string outcome_of_shortfall(const state::ClusterState& state, const budget:
     return state.budgets->lacks_charges() ? "The job will wait until the budgets have been restored."
                                           : fmt::format("The job will wait for running jobs, which have set aside {}.",
                                                         budget::hours_text(quote.funds.set_aside));
-  if (terms.when_empty == budget::WhenEmpty::move) return fmt::format("The job will move to QOS {}.", terms.qos);
+  if (terms.when_empty == budget::WhenEmpty::move && budget::check_qos(terms, *state.books))
+    return fmt::format("The job will move to QOS {}.", terms.qos);
   if (const TimeS renewal = quote.budget->at(now).covers_at(quote.price))
     return fmt::format("The job will wait until the budget is renewed on {}.", budget::date_text(renewal));
   return "No renewal will cover the job, so it cannot start without a further grant.";
@@ -83,7 +84,6 @@ model::Job after_move_by_budget(const state::ClusterState& state, model::Job job
   request->qos_list.clear();
   job.request = std::move(request);
   job.qos = qos->id;
-  job.qos_by_operator = true;
   return job;
 }
 

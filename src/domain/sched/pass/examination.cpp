@@ -32,6 +32,18 @@ void drop_repetitions(std::vector<Obstacle>& all, std::size_t first) {
   all.erase(std::remove_if(all.begin() + static_cast<std::ptrdiff_t>(first), all.end(), is_known), all.end());
 }
 
+/// An empty budget keeps the job out of one QOS of its list, at least until a renewal.
+bool closes_qos(const Obstacle& obstacle) {
+  return obstacle.about == Obstacle::About::budget && (obstacle.is_permanent || obstacle.until);
+}
+
+void make_avoidable(Obstacle& obstacle) {
+  obstacle.text += " The budget covers the job in another QOS of its list.";
+  obstacle.is_avoidable = true;
+  obstacle.is_permanent = false;
+  obstacle.until = {};
+}
+
 /// "n[3-4]: Not responding; n6: DIMM errors"
 std::string reasons_of(const PassInput& in, const Bitmap& nodes) {
   constexpr std::size_t kReasonsMax = 4;
@@ -218,7 +230,8 @@ class Examination {
     }
     check_partition(cluster_.partitions()[partition]);
     const bool names_reservation = !job_.request->reservation.empty();
-    bool is_queued = false;
+    const std::size_t first = out_.obstacles.size();
+    bool is_queued = false, has_open_qos = false;
     for (const QueueEntry& entry : in_.queue.entries()) {
       // A magnetic reservation keeps no job waiting.
       if (entry.job != place_ || entry.partition != partition || names_reservation != in_reservation(entry)) continue;
@@ -226,8 +239,12 @@ class Examination {
       const std::size_t before = out_.obstacles.size();
       check_entry(entry);
       check_order(entry);
+      has_open_qos = has_open_qos || std::ranges::none_of(std::span(out_.obstacles).subspan(before), closes_qos);
       if (entry.qos_choice != 0) drop_repetitions(out_.obstacles, before);
     }
+    if (has_open_qos && !job_.request->qos_list.empty())
+      for (Obstacle& each : std::span(out_.obstacles).subspan(first))
+        if (closes_qos(each)) make_avoidable(each);
     if (is_queued || names_reservation) return;
     auto shape = make_shape(*job_.request, partition, cluster_, view_.settings);
     check_entry({.id = job_.id,

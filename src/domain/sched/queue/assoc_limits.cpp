@@ -61,7 +61,8 @@ JobReason AssocLimits::before(const model::Job& job, std::size_t partition) cons
   if (!assoc) return JobReason::invalid_account;
   if (needs_qos_) {
     // Its association may have lost the QOS since it was submitted.
-    const bool may_use = job.qos_by_operator || std::ranges::find(assoc->qos, job.qos) != assoc->qos.end();
+    const bool may_use = job.qos_by_operator || std::ranges::find(assoc->qos, job.qos) != assoc->qos.end() ||
+                         (spending_ && spending_->moves_to(job.qos, job.assoc));
     if (!may_use || !books_->qos.find_live(job.qos)) return JobReason::invalid_qos;
   }
   if (uses_too_much(job)) return JobReason::qos_usage_threshold;

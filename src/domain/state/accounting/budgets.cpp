@@ -66,6 +66,22 @@ Cover worst_cover(const std::vector<Quote>& quotes) {
   return worst ? worst->cover() : Cover::enough;
 }
 
+std::vector<Quote> quote_component(const ClusterState& state, const Job& job, TimeS now) {
+  if (!state.budgets || state.budgets->covering(*state.books, job.assoc, job.request->account.str(), now).empty())
+    return {};
+  std::vector<Job> choices = acct::in_each_qos(*state.books, job);
+  if (choices.empty()) choices.push_back(job);
+  std::vector<Quote> best;
+  for (const Job& choice : choices)
+    for (const std::string_view name : split_names(job.partition)) {
+      const model::Partition* partition = state.partition(name);
+      if (!partition) continue;
+      auto quotes = state.budgets->quote(*state.books, demand_of_request(state, choice, *partition, now), now);
+      if (best.empty() || worst_cover(quotes) < worst_cover(best)) best = std::move(quotes);
+    }
+  return best;
+}
+
 bool has_group_minutes(const acct::Books& books, std::uint32_t assoc) {
   for (const acct::Assoc* at = books.assocs().find(assoc); at; at = books.assocs().find(at->parent_id))
     if (!at->limits.grp_tres_mins.empty()) return true;
@@ -79,6 +95,8 @@ const budget::Terms* terms_of_empty_budget(const ClusterState& state, const Job&
   const std::vector<Quote> quotes = quote_request(state, job, state.now);
   const Quote* emptiest = nullptr;
   for (const Quote& each : quotes) {
+    // To the scheduler, the other components are jobs that have set their parts aside.
+    if (job.het && each.cover() == Cover::empty) return &each.budget->terms();
     const Quote as_empty{each.budget, budget::kAmountMax, each.funds};
     if (budget::pending_reason(as_empty, *state.books) != static_cast<std::uint32_t>(job.reason)) continue;
     if (each.cover() < Cover::empty && !trusts_reason) continue;
@@ -142,19 +160,15 @@ void forget_charges(ClusterState& state, const Job& job) {
 }
 
 std::vector<Quote> quote_request(const ClusterState& state, const Job& job, TimeS now) {
-  if (!state.budgets || state.budgets->covering(*state.books, job.assoc, job.request->account.str(), now).empty())
-    return {};
-  std::vector<Job> choices = acct::in_each_qos(*state.books, job);
-  if (choices.empty()) choices.push_back(job);
-  std::vector<Quote> best;
-  for (const Job& choice : choices)
-    for (const std::string_view name : split_names(job.partition)) {
-      const model::Partition* partition = state.partition(name);
-      if (!partition) continue;
-      auto quotes = state.budgets->quote(*state.books, demand_of_request(state, choice, *partition, now), now);
-      if (best.empty() || worst_cover(quotes) < worst_cover(best)) best = std::move(quotes);
-    }
-  return best;
+  std::vector<Quote> quotes = quote_component(state, job, now);
+  if (!job.het || quotes.empty()) return quotes;
+  for (const JobId id : job.het->components) {
+    const Job* other = id == job.id ? nullptr : state.component(*job.het, id);
+    for (const Quote& more : other ? quote_component(state, *other, now) : std::vector<Quote>())
+      if (const auto same = std::ranges::find(quotes, more.budget, &Quote::budget); same != quotes.end())
+        same->price = std::min(same->price + more.price, budget::kAmountMax);
+  }
+  return quotes;
 }
 
 Result<void> admit_to_budgets(const ClusterState& state, const model::JobRequest& request, const ChargedTo& charged_to,
@@ -167,6 +181,10 @@ Result<void> admit_to_budgets(const ClusterState& state, const model::JobRequest
   job.qos = charged_to.qos;
   job.partition = partitions;
   job.time_limit = time_limit;
+  return admit_to_budgets(state, job);
+}
+
+Result<void> admit_to_budgets(const ClusterState& state, const Job& job) {
   for (const Quote& quote : quote_request(state, job, state.now)) {
     const budget::Terms& terms = quote.budget->terms();
     if (quote.cover() == Cover::no_time_limit)
@@ -204,7 +222,6 @@ void move_if_budget_is_empty(ClusterState& state, JobId id) {
     auto request = std::make_shared<model::JobRequest>(*changed.request);
     request->qos_list = fmt::format("{},{}", list, qos->name);
     changed.request = std::move(request);
-    changed.qos_by_operator = true;  // The association need not have access to the budget's QOS.
   });
 }
 

@@ -18,11 +18,14 @@ void abandon_charges(ClusterState& state, JobId id);
 void forget_charges(ClusterState& state, const model::Job& job);
 
 /// What one run of a job that has not started would cost, going by its request. Of its partitions and the QOS of its
-/// list, this is for the first one that the budgets cover best. Empty if no budget applies.
+/// list, this is for the first one that the budgets cover best. The prices of a heterogeneous job are those of all
+/// its components. Empty if no budget applies.
 std::vector<budget::Quote> quote_request(const ClusterState& state, const model::Job& job, TimeS now);
 /// Errors: accounting_policy, if the job has no time limit, or a budget that rejects jobs has too little left.
 Result<void> admit_to_budgets(const ClusterState& state, const model::JobRequest& request, const ChargedTo& charged_to,
                               std::string_view partitions, const model::BurstBuffer* buffer, std::uint32_t time_limit);
+/// The same for a job of the state.
+Result<void> admit_to_budgets(const ClusterState& state, const model::Job& job);
 /// Whether the budgets cover the worst case of `job`, which has its allocation and time limit, but has not started.
 bool budgets_cover_start(const ClusterState& state, const model::Job& job);
 /// Whether they cover what `changed`, a new version of a running job, can cost beyond what is set aside for it.

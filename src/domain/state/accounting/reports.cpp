@@ -48,7 +48,7 @@ bool make_room(ClusterState& state, bool for_step) {
 /// only if the two kinds of record alternate.
 bool is_reversal(const ClusterState& state, const Report& last, const Report& next) {
   return next.kind == Kind::job_suspend && last.job->state.suspended() != next.job->state.suspended() &&
-         state.follows(Rule::refuses_resume_out_of_turn);
+         state.follows(Rule::reports_each_resumption);
 }
 
 void add(ClusterState& state, Report report) {

@@ -73,7 +73,8 @@ class Rerun {
     const std::string partitions = listed_partitions(job);
     if (const Errc code = may_use(state_, request.reservation, request, partitions); code != Errc::success)
       return rejected({code, ""});
-    const auto charged_to = find_charged_to(state_, request, partitions, job.qos_by_operator);
+    const bool was_moved = state_.budgets && state_.budgets->moves_to(job.qos, *state_.books, job.assoc, state_.now);
+    const auto charged_to = find_charged_to(state_, request, partitions, job.qos_by_operator || was_moved);
     if (!charged_to) return rejected(charged_to.error());
     std::uint32_t time_limit = job.time_limit;
     const auto within =

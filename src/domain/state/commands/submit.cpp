@@ -164,6 +164,11 @@ Reply apply_to(ClusterState& state, const SubmitHetJob& command) {
     edit_job(state, id, [&](Job& job) { job.het = part; });
     ++part.offset;
   }
+  for (JobId id : part.components)
+    if (auto admitted = admit_to_budgets(state, *state.job(id)); !admitted) {
+      roll_back(state, before);
+      return {.code = admitted.error().code, .text = admitted.error().text};
+    }
   end_if_incomplete(state, part.leader());
   return {.job = part.leader()};
 }

@@ -8,6 +8,7 @@
 #include "base/hostlist.hpp"
 #include "model/dependency.hpp"
 #include "model/licenses.hpp"
+#include "state/accounting/budgets.hpp"
 #include "state/jobs/licenses.hpp"
 #include "state/nodes/power.hpp"
 #include "state/rules.hpp"
@@ -113,7 +114,6 @@ Errc merge(ClusterState& state, JobId from, JobId to, bool by_operator) {
   auto all = std::make_shared<Allocation>(*taker->allocation);
   all->license_choice.clear();
   for (const NodeShare& share : given->shares) {
-    leave_node(state, giver, share.node, Effect::End::completed);
     const auto at = std::ranges::lower_bound(all->shares, share.node, {}, &NodeShare::node);
     if (at != all->shares.end() && at->node == share.node)
       add_share(*at, share);
@@ -121,6 +121,11 @@ Errc merge(ClusterState& state, JobId from, JobId to, bool by_operator) {
       all->shares.insert(at, share);
   }
   name_nodes(state, *all);
+  Job grown = *taker;
+  grown.allocation = all;
+  set_licenses(grown, licenses);
+  if (!budgets_cover_change(state, grown)) return Errc::accounting_policy;
+  for (const NodeShare& share : given->shares) leave_node(state, giver, share.node, Effect::End::completed);
   count_rest(state, *taker, state.now);
   edit_job(state, from, [&](Job& job) {
     job.resize_time = job.end_time = resized_at(state, job);
