@@ -149,8 +149,10 @@ class Launch(ClusterTest):
         self.assertNotEqual(done.returncode, 0)
 
     def test_two_steps_at_a_time(self):
-        done = self.c.try_run("salloc", "-n2", "sh", "-c",
-                              "srun -n1 --exact --mem=100 sleep 1 & srun -n1 --exact --mem=100 sleep 1 & wait; squeue -hs")
+        """Each waits for the other. As in Slurm, srun can exit before the controller has learnt that its step is over."""
+        step = "srun -n1 --exact --mem=100 sh -c 'touch {}; until [ -e {} ]; do sleep 0.1; done' &"
+        done = self.c.try_run("salloc", "-n2", "sh", "-c", f"{step.format('one', 'two')} {step.format('two', 'one')} wait; "
+                              'while [ -n "$(squeue -hs -j $SLURM_JOB_ID)" ]; do sleep 0.1; done')
         self.assertEqual(done.returncode, 0)
         self.assertEqual(done.stdout, "")
 
