@@ -117,8 +117,12 @@ class Forwarding(DisplayTest):
         self.assertEqual(len(set(displays(said))), 1)
 
     def test_many_clients_at_once(self):
+        """A full pipe keeps each connected until all are. If one connection ends while another begins, srun 24.11 can
+        write to the wrong descriptor (slurm 24.11 src/common/half_duplex.c)."""
         said = self.x11("srun", "--x11", "sh", "-c",
-                        "for i in 1 2 3 4 5 6 7 8 9 10; do xdpyinfo -queryExtensions & done; wait")
+                        'cd "$(mktemp -d -p .)"; for i in $(seq 10); do xdpyinfo -queryExtensions | { read -r first; '
+                        "touch $i; until [ $(ls | wc -l) = 10 ]; do sleep 0.05; done; "
+                        'cat > $i; echo "$first" >> $i; } & done; wait; cat *')
         self.assertEqual(len(displays(said)), 10)
         self.assertEqual(said.count("MIT-SHM  (opcode"), 10)
 
