@@ -21,8 +21,11 @@ int budget_status(const Result<void>& result) {
 /// Only what the user has given is sent, so that the controller tells an empty value from a missing one.
 CLI::Option* add_field(CLI::App& command, Fields& fields, const std::string& option, const std::string& field,
                        const std::string& description) {
-  return command.add_option_function<std::string>(
-      option, [&fields, field](const std::string& value) { fields[field] = value; }, description);
+  const auto store = [&fields, field](const CLI::results_t& values) {
+    fields[field] = values.back();
+    return true;
+  };
+  return command.add_option(option, CLI::callback_t(store), description)->type_name("TEXT");
 }
 
 /// `format`: in the place of text or JSON.
