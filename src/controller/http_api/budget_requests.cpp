@@ -222,13 +222,13 @@ io::Task<http::Response> change_budgets(ctld::Controller& controller, const Aske
   const Result<Arguments> arguments = Arguments::parse(asked.request.body);
   if (!arguments) co_return refusal(arguments.error());
   // Another operator may have been faster, and an account or a QOS that was just added may still be on its way here.
-  const auto patience = io::Deadline::in_ms(arguments->has("revision") ? kFileMs : kCommandMs);
+  const auto deadline = io::Deadline::in_ms(arguments->has("revision") ? kFileMs : kCommandMs);
   for (;;) {
     const Result<std::string> message = co_await try_budget_order(controller, asked, *arguments);
     if (message) co_return asked.answer(Json::object().set("message", *message));
     const Errc code = message.error().code;
     if ((code != Errc::outdated && code != Errc::invalid_account && code != Errc::invalid_qos) ||
-        patience.left_ms() == 0)
+        deadline.left_ms() == 0)
       co_return refusal(Error{code, printable(message.error().text)});
     auto pause = io::sleep(controller.loop, code == Errc::outdated ? 1 : kPauseMs);
     co_await pause;

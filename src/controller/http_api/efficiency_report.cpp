@@ -45,7 +45,7 @@ class EndedRuns {
       if (added) end = begin;
     }
     // One without a batch step may be the rest of a run that began earlier.
-    for (const auto& [key, record] : unjoined_) add_record(record, sums, !has_batch_step(record));
+    for (const auto& [key, record] : unjoined_) add_record(record, sums, batch_step_of(record) == nullptr);
     return end;
   }
 
@@ -88,10 +88,6 @@ class EndedRuns {
     rest.elapsed += first.elapsed;
     rest.steps.insert(rest.steps.begin(), first.steps.begin(), first.steps.end());
     return rest;
-  }
-
-  static bool has_batch_step(const wire::JobRec& record) {
-    return std::ranges::any_of(record.steps, [](const auto& step) { return step.step_id.step_id == kBatchStep; });
   }
 
   bool is_visible(const wire::JobRec& record) const {

@@ -45,11 +45,6 @@ model::Allocation recorded_allocation(const wire::JobRec& record, std::uint32_t 
   return allocation;
 }
 
-const wire::StepRec* batch_step_of(const wire::JobRec& record) {
-  const auto found = std::ranges::find(record.steps, kBatchStep, [](const auto& step) { return step.step_id.step_id; });
-  return found == record.steps.end() ? nullptr : &*found;
-}
-
 void add_gpu_use(const State& state, const wire::StepRec& step, model::JobUse& used) {
   const acct::TresCounts totals = acct::parse_tres(step.stats.tres_usage_in_tot);
   const auto total = [&](const char* name) {
@@ -121,6 +116,11 @@ Json recorded_steps(const wire::JobRec& record) {
 }
 
 }  // namespace
+
+const wire::StepRec* batch_step_of(const wire::JobRec& record) {
+  const auto found = std::ranges::find(record.steps, kBatchStep, [](const auto& step) { return step.step_id.step_id; });
+  return found == record.steps.end() ? nullptr : &*found;
+}
 
 model::Job job_of_record(const State& state, UserNames& names, const wire::JobRec& record) {
   const acct::Tres* gpu = state.books->find_tres("gres", "gpu");

@@ -5,6 +5,9 @@
 
 namespace flurm::api {
 
+/// Null if the record has none.
+const wire::StepRec* batch_step_of(const wire::JobRec& record);
+
 /// The record has totals only, so they are spread evenly over the nodes.
 model::Job job_of_record(const State& state, UserNames& names, const wire::JobRec& record);
 

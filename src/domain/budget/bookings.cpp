@@ -58,13 +58,13 @@ Month& Bookings::at(TimeS time) {
 
 void Bookings::grant(TimeS time, Amount amount) {
   Amount& granted = at(time).granted;
-  granted = std::min(granted + amount, kAmountMax);
+  granted = bounded_sum(granted, amount);
 }
 
 void Bookings::expire(TimeS time, Amount amount) {
   if (amount == 0) return;
   Amount& expired = at(time).expired;
-  expired = std::min(expired + amount, kAmountMax);
+  expired = bounded_sum(expired, amount);
 }
 
 void Bookings::charge(TimeS time, const Spender& spender, const Costs& costs) {

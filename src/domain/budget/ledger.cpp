@@ -9,8 +9,6 @@
 namespace flurm::budget {
 namespace {
 
-Amount bounded_sum(Amount one, Amount other) { return std::min(one + other, kAmountMax); }
-
 struct StoredKey {
   Key key;
 };
@@ -62,8 +60,7 @@ Funds Ledger::funds_of(const Budget& budget, TimeS now) const {
 std::vector<Quote> Ledger::quote(const acct::Books& books, const Demand& demand, TimeS now) const {
   std::vector<Quote> quotes;
   for (const Budget* budget : covering(books, demand.assoc, demand.account, now))
-    quotes.push_back({budget, price_of(rate_of(demand, budget->terms(), books), demand.seconds), funds_of(*budget, now),
-                      demand.qos});
+    quotes.push_back(quote_of(*budget, funds_of(*budget, now), books, demand));
   return quotes;
 }
 

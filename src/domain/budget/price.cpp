@@ -42,6 +42,10 @@ Amount price_of(double rate, std::int64_t seconds) {
   return seconds == kNoTimeLimit || price >= static_cast<double>(kAmountMax) ? kAmountMax : std::llround(price);
 }
 
+Quote quote_of(const Budget& budget, const Funds& funds, const acct::Books& books, const Demand& demand) {
+  return {&budget, price_of(rate_of(demand, budget.terms(), books), demand.seconds), funds, demand.qos};
+}
+
 Cover Quote::cover() const {
   if (price == kAmountMax) return Cover::no_time_limit;
   if (price > funds.remaining()) return Cover::empty;

@@ -42,6 +42,8 @@ struct Quote {
   Cover cover() const;
 };
 
+Quote quote_of(const Budget& budget, const Funds& funds, const acct::Books& books, const Demand& demand);
+
 /// The number of the pending reason for a quote that is not covered: Slurm's for GrpTRESRunMins while running jobs are
 /// in the way, and otherwise that for GrpTRESMins.
 std::uint32_t pending_reason(const Quote& quote, const acct::Books& books);

@@ -8,7 +8,7 @@ std::vector<Quote> Spending::quote(const Demand& demand) const {
   for (const Budget* budget : ledger_.covering(books_, demand.assoc, demand.account, now_)) {
     const auto [funds, is_new] = funds_.try_emplace(budget);
     if (is_new) funds->second = ledger_.funds_of(*budget, now_);
-    quotes.push_back({budget, price_of(rate_of(demand, budget->terms(), books_), demand.seconds), funds->second});
+    quotes.push_back(quote_of(*budget, funds->second, books_, demand));
   }
   return quotes;
 }

@@ -1,5 +1,6 @@
 // budget/terms.hpp — what an operator grants to an account, and what happens when that is used up.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@ inline constexpr Amount kHour = 3600;
 inline constexpr Amount kGrantMax = 1'000'000'000'000 * kHour;
 /// A price stops here, above any balance, so that sums cannot overflow.
 inline constexpr Amount kAmountMax = 1'000 * kGrantMax;
+constexpr Amount bounded_sum(Amount one, Amount other) { return std::min(one + other, kAmountMax); }
 inline constexpr std::size_t kGrantsMax = 100, kNameBytesMax = 64;
 
 /// The numbers are stored, so only append.
