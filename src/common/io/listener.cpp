@@ -207,6 +207,14 @@ struct ConnectRequest {
   }
 };
 
+/// A loop that was held up runs its timers before it polls, so a deadline can pass for a connection that is complete.
+bool has_connected(const Stream::Impl& impl) {
+  uv_os_fd_t fd = -1;
+  sockaddr_storage peer{};
+  socklen_t size = sizeof peer;
+  return uv_fileno(&impl.handle.any, &fd) == 0 && getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size) == 0;
+}
+
 /// Waits for a connection begun by `start(request)`; the stream is closed on every failure.
 template <class Start>
 Task<Result<Stream>> finish_connect(Loop& loop, std::shared_ptr<Stream::Impl> impl, std::string where,
@@ -219,9 +227,9 @@ Task<Result<Stream>> finish_connect(Loop& loop, std::shared_ptr<Stream::Impl> im
     delete connect;
     co_return fail(Errc::communications_connection, "{}: {}", where, uv_strerror(status));
   }
-  Result<int> status = co_await done.wait(deadline);
-  if (!status) co_return fail(Errc::timed_out, "timed out connecting to {}", where);
-  if (*status != 0) co_return fail(Errc::communications_connection, "{}: {}", where, uv_strerror(*status));
+  const Result<int> status = co_await done.wait(deadline);
+  if (!status && !has_connected(*impl)) co_return fail(Errc::timed_out, "timed out connecting to {}", where);
+  if (status && *status != 0) co_return fail(Errc::communications_connection, "{}: {}", where, uv_strerror(*status));
   impl->connected();
   co_return std::move(stream);
 }

@@ -178,6 +178,25 @@ TEST(Stream, deadlines_and_close) {
   run(loop, [&](Loop& l) { return expect_errors(l, server.listener->port()); });
 }
 
+TEST(Stream, a_connection_that_is_complete_at_its_deadline_is_used) {
+  Loop loop;
+  const Echo server(loop);
+  run(loop, [&](Loop&) -> Task<void> {
+    // Timers run before the poll, so this deadline passes before libuv has seen the connection.
+    auto connecting = connect_tcp(loop, "127.0.0.1", server.listener->port(), Deadline::in_ms(0));
+    Result<Stream> stream = co_await connecting;
+    EXPECT_TRUE(stream) << stream.error().text;
+    if (!stream) co_return;
+    auto writing = stream->write_all("ping", Deadline::in_ms(5000));
+    const Result<void> written = co_await writing;
+    std::string back(4, ' ');
+    auto reading = stream->read_exactly(back, Deadline::in_ms(5000));
+    const Result<void> read = co_await reading;
+    EXPECT_TRUE(written && read);
+    EXPECT_EQ(back, "ping");
+  });
+}
+
 // A peer that never reads: the write must time out, and closing must free what libuv still holds.
 Task<void> write_to_the_deaf(Loop& loop) {
   int pair[2];

@@ -473,7 +473,7 @@ io::Task<Reply> NodeService::launch_tasks(Request request) {
 
 io::Task<Reply> NodeService::file_block(Request request) {
   if (!request.is<wire::FileBcast>()) co_return Reply::rc(Errc::einval, request.version());
-  auto receiving = files_.receive(request.as<wire::FileBcast>(), request.identity.uid, request.identity.gid);
+  auto receiving = files_.receive(request.take<wire::FileBcast>(), request.identity.uid, request.identity.gid);
   const Errc rc = co_await receiving;
   co_return Reply::rc(rc, request.version());
 }

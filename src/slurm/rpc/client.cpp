@@ -16,7 +16,21 @@ Error exchange_error(const Error& error, const Address& to, Errc what) {
   return {what, fmt::format("{}: {}", to.text(), error.text)};
 }
 
-io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, std::string frame, io::Deadline deadline,
+/// A frame whose body other calls may send too.
+struct SharedFrame {
+  std::string head;
+  io::SharedBytes body;
+};
+
+io::Task<Result<SharedFrame>> seal(io::Loop& loop, const auth::Authenticator& authenticator, wire::Header header,
+                                   io::SharedBytes body, std::optional<uid_t> restrict_uid) {
+  auto sealing = io::on_worker(loop, [&] { return seal_head(std::move(header), *body, authenticator, restrict_uid); });
+  Result<std::string> head = co_await sealing;
+  if (!head) co_return fail(head.error());
+  co_return SharedFrame{std::move(*head), std::move(body)};
+}
+
+io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, SharedFrame frame, io::Deadline deadline,
                                               const CallOptions& options) {
   const std::uint64_t connect_ms = options.connect_ms;
   const bool less = connect_ms != 0 && connect_ms < deadline.left_ms();
@@ -25,7 +39,7 @@ io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, std::s
   if (!stream && less && stream.error().code == Errc::timed_out)
     co_return fail(Errc::communications_connection, "{}: connection timed out", to.text());
   if (!stream) co_return fail(stream.error());
-  Result<void> written = co_await stream->write_all(std::move(frame), deadline);
+  Result<void> written = co_await stream->write_shared(std::move(frame.head), std::move(frame.body), deadline);
   if (!written) {
     stream->abandon();
     co_return fail(exchange_error(written.error(), to, Errc::communications_send));
@@ -34,7 +48,7 @@ io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, std::s
 }
 
 /// The frame that answers `frame`.
-io::Task<Result<std::string>> answer_to(io::Loop& loop, Address to, std::string frame, CallOptions options,
+io::Task<Result<std::string>> answer_to(io::Loop& loop, Address to, SharedFrame frame, CallOptions options,
                                         io::Deadline deadline) {
   FLURM_AWAIT(io::Stream stream, connect_and_send(loop, to, std::move(frame), deadline, options));
   const PendingCall pending(to, stream);
@@ -48,7 +62,7 @@ io::Task<Result<std::string>> answer_to(io::Loop& loop, Address to, std::string 
   co_return answer;
 }
 
-io::Task<Result<Response>> exchange(io::Loop& loop, const auth::Authenticator& authenticator, Address to, std::string frame,
+io::Task<Result<Response>> exchange(io::Loop& loop, const auth::Authenticator& authenticator, Address to, SharedFrame frame,
                                     CallOptions options, io::Deadline deadline, bool for_another) {
   Result<std::string> answer = co_await answer_to(loop, to, std::move(frame), std::move(options), deadline);
   if (!answer) co_return fail(answer.error());
@@ -76,11 +90,8 @@ wire::Header request_header(wire::MsgType type, std::uint16_t version, wire::For
 io::Task<Result<Response>> call_task(io::Loop& loop, const auth::Authenticator& authenticator, Address to,
                                      wire::Header header, io::SharedBytes body, CallOptions options) {
   io::Deadline deadline = io::Deadline::in_ms(options.timeout_ms);
-  auto sealing = io::on_worker(
-      loop, [h = std::move(header), b = std::move(body), &authenticator, uid = options.restrict_uid]() mutable {
-        return seal_frame(std::move(h), *b, authenticator, uid);
-      });
-  Result<std::string> frame = co_await sealing;
+  auto sealing = seal(loop, authenticator, std::move(header), std::move(body), options.restrict_uid);
+  Result<SharedFrame> frame = co_await sealing;
   if (!frame) co_return fail(frame.error());
   co_return co_await exchange(loop, authenticator, std::move(to), std::move(*frame), options, deadline, false);
 }
@@ -90,11 +101,8 @@ enum class Until : std::uint8_t { sent, answered };
 io::Task<Result<void>> send_task(io::Loop& loop, const auth::Authenticator& authenticator, Address to, wire::Header header,
                                  std::string body, CallOptions options, Until until) {
   io::Deadline deadline = io::Deadline::in_ms(options.timeout_ms);
-  auto sealing =
-      io::on_worker(loop, [h = std::move(header), b = std::move(body), &authenticator, uid = options.restrict_uid]() mutable {
-        return seal_frame(std::move(h), b, authenticator, uid);
-      });
-  Result<std::string> frame = co_await sealing;
+  auto sealing = seal(loop, authenticator, std::move(header), io::share(std::move(body)), options.restrict_uid);
+  Result<SharedFrame> frame = co_await sealing;
   if (!frame) co_return fail(frame.error());
   if (until == Until::answered) {
     auto asking = answer_to(loop, std::move(to), std::move(*frame), std::move(options), deadline);
@@ -128,9 +136,10 @@ io::Task<Result<void>> Client::notify(Address to, wire::MsgType type, std::strin
   return send_task(loop_, authenticator_, std::move(to), std::move(header), std::move(body), std::move(options), Until::answered);
 }
 
-io::Task<Result<Response>> Client::call_frame(Address to, std::string frame, CallOptions options) {
+io::Task<Result<Response>> Client::call_frame(Address to, std::string head, io::SharedBytes body, CallOptions options) {
   const auto deadline = io::Deadline::in_ms(options.timeout_ms);
-  return exchange(loop_, authenticator_, std::move(to), std::move(frame), std::move(options), deadline, true);
+  return exchange(loop_, authenticator_, std::move(to), {std::move(head), std::move(body)}, std::move(options), deadline,
+                  true);
 }
 
 }  // namespace flurm::rpc

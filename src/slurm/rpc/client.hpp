@@ -68,7 +68,7 @@ class Client {
 
   /// Sends a frame as it is, for forwarding with the sender's own credential. The answer is the sender's as well: its
   /// credential is not checked here.
-  io::Task<Result<Response>> call_frame(Address to, std::string frame, CallOptions options);
+  io::Task<Result<Response>> call_frame(Address to, std::string head, io::SharedBytes body, CallOptions options);
 
   io::Loop& loop() { return loop_; }
   const auth::Authenticator& authenticator() { return authenticator_; }

@@ -158,13 +158,14 @@ io::Task<std::vector<wire::RetEntry>> fan_out(Client& client, Resolve resolve, s
                                               FanOut what) {
   unsigned width = std::max(what.width, 1u);
   io::Loop& loop = client.loop();
-  Send send = [&client, what = std::move(what), width](Address to, std::vector<std::string> rest) {
+  const io::SharedBytes body = io::share(std::move(what.body));
+  Send send = [&client, what = std::move(what), body, width](Address to, std::vector<std::string> rest) {
     CallOptions options;
     options.restrict_uid = what.restrict_uid;
     options.timeout_ms = what.timeout_ms * (1 + tree_depth(rest.size(), width));
     options.connect_ms = kConnectMs;
     options.forward = forward_to(rest, what.timeout_ms, width);
-    return client.call(std::move(to), what.type, what.body, what.version, std::move(options));
+    return client.call(std::move(to), what.type, body, what.version, std::move(options));
   };
   return run_tree(loop, std::move(nodes), width, std::move(resolve), std::move(send));
 }
@@ -214,18 +215,20 @@ std::string numeric_host(const wire::Addr& address) {
 }
 
 io::Task<std::vector<wire::RetEntry>> Forwarder::forward(const Request& request) {
-  if (read_addresses && !request.header.forward.net_cred.empty()) return forward_with_addresses(request);
-  return forward_by(request, resolve_);
+  Parcel parcel{request.header, request.auth, request.peer, io::share(std::string(request.body()))};
+  parcel.header.orig_addr = origin(request);
+  if (read_addresses && !request.header.forward.net_cred.empty()) return forward_with_addresses(std::move(parcel));
+  return forward_by(parcel, resolve_);
 }
 
-io::Task<std::vector<wire::RetEntry>> Forwarder::forward_with_addresses(Request request) {
-  const Result<wire::NodeAddrs> told = co_await read_addresses(request.header.forward.net_cred, request.version());
+io::Task<std::vector<wire::RetEntry>> Forwarder::forward_with_addresses(Parcel request) {
+  const Result<wire::NodeAddrs> told = co_await read_addresses(request.header.forward.net_cred, request.header.version);
   if (!told) log(Level::warn, "rpc.forward", {{"peer", request.peer}, {"error", told.error().text}});
   auto forwarding = forward_by(request, told ? with_addresses(*told, resolve_) : resolve_);
   co_return co_await forwarding;
 }
 
-io::Task<std::vector<wire::RetEntry>> Forwarder::forward_by(const Request& request, Resolve resolve) {
+io::Task<std::vector<wire::RetEntry>> Forwarder::forward_by(const Parcel& request, Resolve resolve) {
   const wire::Forward& to = request.header.forward;
   Result<std::vector<std::string>> nodes = expand_hosts(to.nodelist);
   if (!nodes || !request.auth) {
@@ -238,18 +241,18 @@ io::Task<std::vector<wire::RetEntry>> Forwarder::forward_by(const Request& reque
     log(Level::warn, "rpc.forward", {{"peer", request.peer}, {"error", "the node list contains duplicates"}});
   unsigned width = std::clamp<unsigned>(to.tree_width, 1, kForwardWidthMax);
   std::uint64_t timeout_ms = std::clamp<std::uint32_t>(to.timeout_ms, 1000, 600'000);
-  Send send = [this, header = request.header, origin_of_all = origin(request), auth = request.auth,
-               body = std::string(request.body()), width, timeout_ms](Address address, std::vector<std::string> rest) {
+  Send send = [this, header = request.header, auth = request.auth, body = request.body, width,
+               timeout_ms](Address address, std::vector<std::string> rest) {
     FLURM_TRACE("rpc.route", {"type", type_text(header.msg_type)}, {"to", address.text()}, {"behind", compress_hosts(rest)});
     wire::Header next = header;
-    next.orig_addr = origin_of_all;
     next.forward = forward_to(rest, timeout_ms, width);
     if (!rest.empty()) next.forward.net_cred = header.forward.net_cred;
     next.ret_list.clear();
     CallOptions options;
     options.timeout_ms = timeout_ms * (1 + tree_depth(rest.size(), width));
     options.connect_ms = kConnectMs;
-    return client_.call_frame(std::move(address), wire::build_frame(std::move(next), auth, body), std::move(options));
+    return client_.call_frame(std::move(address), wire::frame_head(std::move(next), auth, body->size()), body,
+                              std::move(options));
   };
   return run_tree(client_.loop(), std::move(*nodes), width, std::move(resolve), std::move(send));
 }

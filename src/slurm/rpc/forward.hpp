@@ -46,15 +46,22 @@ std::string numeric_host(const wire::Addr& address);
 class Forwarder {
  public:
   Forwarder(Client& client, Resolve resolve) : client_(client), resolve_(std::move(resolve)) {}
-  /// One entry per node in request.header.forward.
+  /// One entry per node in request.header.forward. The request need not outlive this call.
   io::Task<std::vector<wire::RetEntry>> forward(const Request& request);
 
   /// Checks the credential in which a sender passes on the addresses of dynamic and cloud nodes. Unset: they are ignored.
   std::function<io::Task<Result<wire::NodeAddrs>>(std::string credential, std::uint16_t version)> read_addresses;
 
  private:
-  io::Task<std::vector<wire::RetEntry>> forward_with_addresses(Request request);
-  io::Task<std::vector<wire::RetEntry>> forward_by(const Request& request, Resolve resolve);
+  /// What is passed on of a request. All branches send the same copy of its body.
+  struct Parcel {
+    wire::Header header;
+    std::optional<wire::AuthSection> auth;
+    std::string peer;
+    io::SharedBytes body;
+  };
+  io::Task<std::vector<wire::RetEntry>> forward_with_addresses(Parcel request);
+  io::Task<std::vector<wire::RetEntry>> forward_by(const Parcel& request, Resolve resolve);
 
   Client& client_;
   Resolve resolve_;

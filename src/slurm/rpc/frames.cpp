@@ -110,6 +110,7 @@ const void* Message::checked(std::string_view type_name) const {
 io::Task<Result<std::string>> read_frame(io::Stream& stream, std::string& buffer, std::uint32_t bytes_max,
                                          io::Deadline deadline) {
   // The announced length is believed only as bytes arrive: memory grows with what the peer really sends.
+  constexpr std::size_t kGrowth = 32;
   std::size_t needed = 4;
   while (true) {
     if (buffer.size() >= 4) {
@@ -119,6 +120,8 @@ io::Task<Result<std::string>> read_frame(io::Stream& stream, std::string& buffer
       }
       needed = std::size_t{4} + length;
       if (buffer.size() >= needed) break;
+      // Doubling would copy a long frame several times, each time into pages that are new.
+      if (buffer.capacity() < std::min(needed, buffer.size() * 2)) buffer.reserve(std::min(needed, buffer.size() * kGrowth));
     }
     if (buffer.size() == 4) acknowledge(stream);
     FLURM_AWAIT(std::size_t n, stream.read_append(buffer, deadline));

@@ -388,8 +388,9 @@ io::Task<void> Server::State::send_allocation(std::shared_ptr<State> self, Conne
 
 namespace {
 
-io::Task<void> forward_into(Forwarder& forwarder, Request request, io::OneShot<std::vector<wire::RetEntry>> out) {
-  std::vector<wire::RetEntry> entries = co_await forwarder.forward(request);
+io::Task<void> forward_into(io::Task<std::vector<wire::RetEntry>> forwarding,
+                            io::OneShot<std::vector<wire::RetEntry>> out) {
+  std::vector<wire::RetEntry> entries = co_await forwarding;
   out.set(std::move(entries));
 }
 
@@ -405,7 +406,7 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
   if (request.header.forward.cnt > 0) {
     if (!options.forwarder) co_return Reply::rc(Errc::not_supported, request.version());
     others.emplace(loop);
-    io::spawn(forward_into(*options.forwarder, request, *others));
+    io::spawn(forward_into(options.forwarder->forward(request), *others));
   }
   auto handling = handler(std::move(request));
   Reply reply = co_await handling;

@@ -86,7 +86,7 @@ io::Task<Errc> FileReceiver::receive(wire::FileBcast block, std::uint32_t uid, s
 }
 
 /// known: this credential was verified for an earlier block.
-io::Task<Errc> FileReceiver::check(wire::FileBcast block, std::uint32_t uid, std::uint32_t gid, bool known) {
+io::Task<Errc> FileReceiver::check(const wire::FileBcast& block, std::uint32_t uid, std::uint32_t gid, bool known) {
   const wire::SbcastCred& cred = block.cred;
   const auto hosts = HostSet::parse(cred.nodes);
   if (cred.id.uid != uid || cred.id.gid != gid || !hosts || !hosts->contains(node_.setup.facts.node_name) ||

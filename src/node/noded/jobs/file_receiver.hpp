@@ -45,7 +45,7 @@ class FileReceiver {
     auto operator<=>(const LibraryKey&) const = default;
   };
 
-  io::Task<Errc> check(wire::FileBcast block, std::uint32_t uid, std::uint32_t gid, bool known);
+  io::Task<Errc> check(const wire::FileBcast& block, std::uint32_t uid, std::uint32_t gid, bool known);
   bool has_ended(const wire::SbcastCred& cred) const;
   io::Task<Result<void>> create(const wire::FileBcast& block, const Key& key, Transfer& transfer);
   io::Task<Result<void>> write(wire::FileBcast block, Transfer& transfer);
