@@ -115,24 +115,48 @@ void hand_over(pmix_modex_cbfunc_t callback, void* context, pmix_status_t status
       status, kept->data(), kept->size(), context, [](void* held) { delete static_cast<std::string*>(held); }, kept);
 }
 
-/// The whole machine, as hwloc writes it; empty when it cannot tell. Each task would look for it by itself otherwise.
-std::string machine_topology() {
-  hwloc_topology_t topology = nullptr;
-  if (hwloc_topology_init(&topology) != 0) return {};
-  std::string text;
+/// The whole machine; null when hwloc cannot tell. It stays until the process exits, because the library uses it too.
+hwloc_topology_t machine_topology() {
+  static hwloc_topology* const found = []() -> hwloc_topology_t {
+    hwloc_topology_t topology = nullptr;
+    if (hwloc_topology_init(&topology) != 0) return nullptr;
+    // Without "x86" we need not run on each CPU in turn, behind other ranks (noded/resources/hardware.cpp).
+    // Other architectures have no such component.
+    (void)hwloc_topology_set_components(topology, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86");
+    if (hwloc_topology_set_flags(topology, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED) == 0 &&
+        hwloc_topology_set_io_types_filter(topology, HWLOC_TYPE_FILTER_KEEP_IMPORTANT) == 0 &&
+        hwloc_topology_load(topology) == 0)
+      return topology;
+    hwloc_topology_destroy(topology);
+    return nullptr;
+  }();
+  return found;
+}
+
+/// As hwloc writes it, or empty. Each task would look for it by itself otherwise.
+std::string topology_text() {
   char* xml = nullptr;
   int size = 0;
-  // Without "x86" we need not run on each CPU in turn, behind other ranks (noded/resources/hardware.cpp).
-  // Other architectures have no such component.
-  (void)hwloc_topology_set_components(topology, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86");
-  if (hwloc_topology_set_flags(topology, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED) == 0 &&
-      hwloc_topology_set_io_types_filter(topology, HWLOC_TYPE_FILTER_KEEP_IMPORTANT) == 0 &&
-      hwloc_topology_load(topology) == 0 && hwloc_topology_export_xmlbuffer(topology, &xml, &size, 0) == 0) {
-    text = xml;
-    hwloc_free_xmlbuffer(topology, xml);
-  }
-  hwloc_topology_destroy(topology);
+  if (!machine_topology() || hwloc_topology_export_xmlbuffer(machine_topology(), &xml, &size, 0) != 0) return {};
+  std::string text = xml;
+  hwloc_free_xmlbuffer(machine_topology(), xml);
   return text;
+}
+
+/// The search for PCI devices takes most of the server's start, so the library is spared its own.
+pmix_status_t start_library(pmix_server_module_t& module, Infos& infos) {
+  std::vector<pmix_info_t> all(infos.data(), infos.data() + infos.size());
+#ifdef PMIX_TOPOLOGY2
+  std::string source = "hwloc";
+  pmix_topology_t topology{.source = source.data(), .topology = machine_topology()};
+  if (topology.topology) {  // not one of `infos`, which would destroy it
+    pmix_info_t& info = all.emplace_back();
+    PMIX_LOAD_KEY(info.key, PMIX_TOPOLOGY2);
+    info.value.type = PMIX_TOPO;
+    info.value.data.topo = &topology;
+  }
+#endif
+  return PMIx_server_init(&module, all.data(), all.size());
 }
 
 }  // namespace
@@ -239,7 +263,7 @@ Result<void> Server::start(const exec::PmixSetup& setup) {
   infos.add(PMIX_USERID, geteuid());
   infos.add(PMIX_GRPID, getegid());
   infos.add(PMIX_SERVER_TMPDIR, has_spool ? setup.directory : directory_);
-  FLURM_TRY_VOID(check(PMIx_server_init(&module, infos.data(), infos.size()), "server"));
+  FLURM_TRY_VOID(check(start_library(module, infos), "server"));
   return describe_step();
 }
 
@@ -281,7 +305,7 @@ Result<void> Server::describe_step() {
   if (!step_.process_mapping.empty()) infos.add(PMIX_ANL_MAP, step_.process_mapping);
   infos.add(PMIX_LOCAL_PEERS, lists[node_rank_]);
   if (here > 0) infos.add_rank(PMIX_LOCALLDR, *std::ranges::min_element(local));
-  if (const std::string topology = machine_topology(); !topology.empty()) infos.add(PMIX_LOCAL_TOPO, topology);
+  if (const std::string topology = topology_text(); !topology.empty()) infos.add(PMIX_LOCAL_TOPO, topology);
   for (std::uint32_t node = 0; node < step_.nodes.size(); ++node) {
     std::uint16_t local_rank = 0;
     for (const std::uint32_t task : step_.nodes[node].tasks) {
