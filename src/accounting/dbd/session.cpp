@@ -51,6 +51,16 @@ std::uint32_t job_reported(const rpc::Message& report) {
   }
 }
 
+/// Lowers the entry of the report's job to the step that it is about, if srun has started that.
+void note_first_step(const rpc::Message& report, std::map<std::uint32_t, std::uint32_t>& first_steps) {
+  if (report.type() != DBD_STEP_START && report.type() != DBD_STEP_COMPLETE) return;
+  const wire::StepId& id = report.type() == DBD_STEP_START ? report.as<wire::DbdStepStart>().step_id
+                                                           : report.as<wire::DbdStepComplete>().step_id;
+  if (id.step_id == kBatchStep || id.step_id == kExternStep || id.step_id == kInteractiveStep) return;
+  std::uint32_t& first = first_steps.try_emplace(id.job_id.v, id.step_id).first->second;
+  first = std::min(first, id.step_id);
+}
+
 /// For the flags DB_*. What a request is about its name says; the first word that fits counts.
 void trace_topic(const rpc::Message& request, std::uint32_t uid, const std::string& cluster) {
   if (debug_flags() == 0) return;
@@ -425,12 +435,14 @@ Session::Answer Session::record_starts(Reporter& reporter, const rpc::Message& r
 Session::Answer Session::record_bundle(Reporter& reporter, const rpc::Message& request) {
   std::vector<Result<rpc::Message>> opened;
   std::vector<std::uint32_t> job_ids;
+  std::map<std::uint32_t, std::uint32_t> first_steps;
   for (const wire::PackedMessage& each : request.as<wire::PackedMessageList>().list) {
     opened.push_back(rpc::open_bare_frame(each.bytes, version_));
-    if (opened.back() && opened.back()->message)
-      if (const std::uint32_t id = job_reported(*opened.back())) job_ids.push_back(id);
+    if (!opened.back() || !opened.back()->message) continue;
+    if (const std::uint32_t id = job_reported(*opened.back())) job_ids.push_back(id);
+    note_first_step(*opened.back(), first_steps);
   }
-  reporter.writer.expect(cluster_, std::move(job_ids));
+  reporter.writer.expect(cluster_, std::move(job_ids), first_steps);
   wire::PackedMessageList answers;
   for (const auto& inner : opened) {
     if (inner) trace_topic(*inner, actor_.uid, cluster_);

@@ -258,6 +258,11 @@ std::optional<acct::Job> Reader::job(const std::string& cluster, std::uint32_t j
 
 std::vector<acct::Step> Reader::steps(std::uint64_t db_index) { return steps_of({&db_index, 1}); }
 
+std::vector<acct::Step> Reader::steps_from(std::uint64_t db_index, std::uint32_t step_id) {
+  return select<acct::Step>(session_, "steps", "db_index = ? AND step_id >= ?",
+                            {static_cast<std::int64_t>(db_index), std::int64_t{step_id}});
+}
+
 std::optional<acct::Step> Reader::step(std::uint64_t db_index, std::uint32_t step_id, std::uint32_t het_comp) {
   return first(
       select<acct::Step>(session_, "steps", "db_index = ? AND step_id = ? AND het_comp = ?",
@@ -322,6 +327,7 @@ std::vector<acct::Job> Reader::running_jobs(const std::string& cluster, std::spa
   JobFilter filter;
   filter.clusters = {cluster};
   filter.unfinished_only = true;
+  filter.assoc_ids.assign(assoc_ids.begin(), assoc_ids.end());  // ignored if they are too many
   std::vector<acct::Job> running = jobs(filter);
   const std::set<std::uint32_t> ids(assoc_ids.begin(), assoc_ids.end());
   std::erase_if(running,

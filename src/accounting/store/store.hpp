@@ -83,6 +83,8 @@ class Reader {
   /// Of the cluster; the latest with this id and submit time.
   std::optional<acct::Job> job(const std::string& cluster, std::uint32_t job_id, TimeS submit);
   std::vector<acct::Step> steps(std::uint64_t db_index);
+  /// Those with this ID or a higher one, in no order.
+  std::vector<acct::Step> steps_from(std::uint64_t db_index, std::uint32_t step_id);
   std::optional<acct::Step> step(std::uint64_t db_index, std::uint32_t step_id, std::uint32_t het_comp);
   std::vector<acct::Suspension> suspensions(std::uint64_t db_index);
   std::vector<acct::Event> events(const EventFilter& filter);
@@ -124,8 +126,10 @@ class Writer : private Reader {
  public:
   explicit Writer(Session& session) : Reader(session) {}
 
-  /// Jobs with these numbers will be asked for: reads them and their steps at once.
-  void expect(const std::string& cluster, std::vector<std::uint32_t> job_ids);
+  /// Jobs with these numbers will be asked for: reads them and their steps at once. `first_steps` has, by job ID, the
+  /// lowest step that will be asked for, where that is known.
+  void expect(const std::string& cluster, std::vector<std::uint32_t> job_ids,
+              const std::map<std::uint32_t, std::uint32_t>& first_steps = {});
   std::optional<acct::Job> job(std::uint64_t db_index);
   std::optional<acct::Job> job(const std::string& cluster, std::uint32_t job_id, TimeS submit);
   std::optional<acct::Step> step(std::uint64_t db_index, std::uint32_t step_id, std::uint32_t het_comp);
@@ -179,6 +183,7 @@ class Writer : private Reader {
 
   acct::Job& hold(acct::Job job);
   void hold(acct::Step step);
+  bool was_read(std::uint64_t db_index, std::uint32_t step_id) const;
   std::uint64_t& last_job();
   void forget();
   void flush_jobs();
@@ -188,7 +193,7 @@ class Writer : private Reader {
   std::map<JobKey, std::uint64_t> latest_;         // the db_index of the latest run; 0: there is none
   std::map<StepKey, Held<acct::Step>> steps_;
   std::set<std::pair<std::string, std::uint32_t>> whole_;  // cluster and number: all jobs of it are here
-  std::set<std::uint64_t> all_steps_;                      // jobs of which all steps are here
+  std::map<std::uint64_t, std::uint32_t> steps_from_;      // by db_index: from which ID on all steps are here
   std::optional<std::uint64_t> last_job_;                  // how many numbers were given out
   std::map<std::string, TimeS> stale_;
 };

@@ -415,6 +415,34 @@ TEST_F(Database, steps_come_as_they_began_and_batch_and_extern_first) {
   EXPECT_EQ(found, in_order);
 }
 
+TEST_F(Database, steps_before_the_expected_ones_are_found_and_replaced) {
+  load(*store_);
+  const acct::Job job = add(1, {100}, {});
+  const auto end_steps = [&](TimeS end, std::initializer_list<std::uint32_t> asked) {
+    return store_->write([&](Writer& writer) -> Result<void> {
+      writer.expect("c", {1}, {{1, 40}});
+      for (const std::uint32_t id : asked) EXPECT_EQ(writer.step(job.db_index, id, 0).has_value(), id < 50) << id;
+      for (std::uint32_t id = 0; id < 50; ++id) {
+        acct::Step step;
+        step.db_index = job.db_index;
+        step.step_id = id;
+        step.het_comp = 0;
+        step.end = end;
+        writer.put(step);
+      }
+      return {};
+    });
+  };
+  ASSERT_TRUE(end_steps({200}, {}));
+  ASSERT_TRUE(end_steps({300}, {3, 39, 40, 49, 50}));
+  ASSERT_TRUE(store_->read([&](Reader& reader) {
+    const std::vector<acct::Step> steps = reader.steps(job.db_index);
+    EXPECT_EQ(steps.size(), 50U);
+    EXPECT_EQ(std::ranges::count(steps, TimeS{300}, &acct::Step::end), 50);
+    EXPECT_EQ(reader.steps_from(job.db_index, 40).size(), 10U);
+  }));
+}
+
 TEST_F(Database, a_transaction_finds_what_it_put) {
   load(*store_);
   const acct::Job old = add(1, {100}, {});

@@ -56,7 +56,9 @@ std::int64_t signed_of(std::uint64_t number) { return static_cast<std::int64_t>(
 
 // --- what is read -------------------------------------------------------------------------------------------------
 
-void Writer::expect(const std::string& cluster, std::vector<std::uint32_t> job_ids) {
+void Writer::expect(const std::string& cluster, std::vector<std::uint32_t> job_ids,
+                    const std::map<std::uint32_t, std::uint32_t>& first_steps) {
+  constexpr std::uint32_t kFewSteps = 16;  // cheaper to read than a statement for one job
   std::ranges::sort(job_ids);
   const auto repeated = std::ranges::unique(job_ids);
   job_ids.erase(repeated.begin(), repeated.end());
@@ -65,12 +67,24 @@ void Writer::expect(const std::string& cluster, std::vector<std::uint32_t> job_i
   for (acct::Job& job : jobs_of(cluster, job_ids)) {
     std::uint64_t& latest = latest_[{job.cluster, job.job_id, job.submit}];
     latest = std::max(latest, job.db_index);
-    numbers.push_back(job.db_index);
+    const auto first = first_steps.find(job.job_id);
+    const std::uint32_t from = first == first_steps.end() || first->second < kFewSteps ? 0 : first->second;
+    steps_from_[job.db_index] = from;
+    if (from == 0) {
+      numbers.push_back(job.db_index);
+    } else {
+      for (acct::Step& step : steps_from(job.db_index, from)) hold(std::move(step));
+    }
     hold(std::move(job));
   }
   for (const std::uint32_t id : job_ids) whole_.emplace(cluster, id);
   for (acct::Step& step : steps_of(numbers)) hold(std::move(step));
-  all_steps_.insert(numbers.begin(), numbers.end());
+}
+
+/// Whether the database has no such step unless it is held here.
+bool Writer::was_read(std::uint64_t db_index, std::uint32_t step_id) const {
+  const auto from = steps_from_.find(db_index);
+  return from != steps_from_.end() && step_id >= from->second;
 }
 
 /// What was changed here already is newer than what the database says.
@@ -112,7 +126,7 @@ std::optional<acct::Job> Writer::job(const std::string& cluster, std::uint32_t j
 
 std::optional<acct::Step> Writer::step(std::uint64_t db_index, std::uint32_t step_id, std::uint32_t het_comp) {
   const auto [at, fresh] = steps_.try_emplace({db_index, step_id, het_comp});
-  if (fresh && !all_steps_.contains(db_index)) {
+  if (fresh && !was_read(db_index, step_id)) {
     at->second.record = Reader::step(db_index, step_id, het_comp);
     at->second.stored = at->second.record.has_value();
   }
@@ -152,7 +166,7 @@ void Writer::keep_number(std::uint64_t db_index) {
 void Writer::add(acct::Job& job) {
   job.db_index = job_number(job.uid, ++last_job());
   latest_[{job.cluster, job.job_id, job.submit}] = job.db_index;
-  all_steps_.insert(job.db_index);
+  steps_from_[job.db_index] = 0;
   jobs_[job.db_index] = {.record = job, .stored = false, .changed = true};
 }
 
@@ -165,7 +179,7 @@ void Writer::put(const acct::Job& job) {
 
 void Writer::put(const acct::Step& step) {
   const auto [at, fresh] = steps_.try_emplace({step.db_index, step.step_id, step.het_comp});
-  if (fresh) at->second.stored = !all_steps_.contains(step.db_index);  // perhaps
+  if (fresh) at->second.stored = !was_read(step.db_index, step.step_id);  // perhaps
   at->second.record = step;
   at->second.changed = true;
 }
@@ -218,7 +232,7 @@ void Writer::forget() {
   latest_.clear();
   steps_.clear();
   whole_.clear();
-  all_steps_.clear();
+  steps_from_.clear();
 }
 
 void Writer::put(const acct::Suspension& suspension) {
