@@ -22,10 +22,7 @@ class LimitRows {
       : state_(state),
         books_(*state.books),
         sees_all_(viewer.may(Action::view_usage)),
-        policy_(state.books, {}, {}, false) {
-    acct::begin_active(policy_, books_, state.active, state.settings, io::now(),
-                       [&](std::string_view name) { return state.partition(name); });
-  }
+        policy_(state.books, {}, {}, false) {}
 
   Json take() { return std::exchange(rows_, Json::list()); }
 
@@ -83,9 +80,18 @@ class LimitRows {
         add(name, ctld::tres_name(*tres), limit, used ? Used(acct::amount(*used, id) / divisor) : std::nullopt);
   }
 
+  /// The first call counts all running jobs.
+  acct::InUse in_use(std::uint64_t scope) {
+    if (!std::exchange(has_counted_, true))
+      acct::begin_active(policy_, books_, state_.active, state_.settings, io::now(),
+                         [&](std::string_view name) { return state_.partition(name); });
+    return policy_.in_use(scope) ? *policy_.in_use(scope) : acct::InUse();
+  }
+
   void add_running(const std::string& prefix, const std::string& suffix, Counted counted, std::uint32_t jobs,
                    std::uint32_t submitted, const acct::TresCounts& tres, const acct::TresCounts& run_minutes) {
-    acct::InUse use = counted && policy_.in_use(*counted) ? *policy_.in_use(*counted) : acct::InUse();
+    const bool has_limit = jobs < kNoVal32 || !tres.empty() || !run_minutes.empty();
+    acct::InUse use = counted && has_limit ? in_use(*counted) : acct::InUse();
     use.tres[acct::tres_node] = use.nodes.size();  // a shared node counts once
     const std::uint32_t* queued = counted ? state_.submitted.find(*counted) : nullptr;
     add_number(prefix + "Jobs" + suffix, "jobs", jobs, counted ? Used(use.jobs) : std::nullopt);
@@ -115,6 +121,7 @@ class LimitRows {
   const acct::Books& books_;
   bool sees_all_;
   acct::Policy policy_;
+  bool has_counted_ = false;
   std::string owner_;
   Json rows_ = Json::list();
 };

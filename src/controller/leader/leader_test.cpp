@@ -43,14 +43,39 @@ TEST(Scheduler, a_job_s_end_cuts_the_pause_short_while_ends_make_others_start) {
   EXPECT_TRUE(patience.is_over(0));
 }
 
+TEST(Scheduler, submissions_end_the_pause_while_new_jobs_start_at_once) {
+  World w;
+  NewJobs new_jobs;
+  const auto pass = [&](JobId started) {
+    sched::Plan plan;
+    if (started.v != 0) plan.starts.push_back({.job = started});
+    new_jobs.passed(w.state, plan);
+  };
+  const JobId first = w.submit();
+  pass(first);
+  pass({});  // after a job's end
+  EXPECT_FALSE(new_jobs.are_waiting(w.state));
+  w.submit();
+  EXPECT_TRUE(new_jobs.are_waiting(w.state));
+  pass(first);  // an older job starts, and the new one does not
+  w.submit();
+  EXPECT_FALSE(new_jobs.are_waiting(w.state));
+}
+
 TEST(Scheduler, slow_backfill_takes_a_fifth_of_the_time) {
   BackfillPace pace;
-  pace.passed(1000, 100);
+  pace.passed(1000, 100, true);
+  pace.passed(1000, 4, false);
   EXPECT_TRUE(pace.is_due(1000));
-  pace.passed(5000, 2000);
+  EXPECT_FALSE(pace.gives_way());
+  pace.passed(1000, 100, false);
+  EXPECT_TRUE(pace.gives_way());
+  EXPECT_FALSE(pace.gives_way()) << "a stream of new jobs must not starve it";
+  EXPECT_EQ(pace.left_ms(1100), 300U) << "a quicker one counts if it has started nothing";
+  pace.passed(5000, 2000, true);
   EXPECT_FALSE(pace.is_due(12999));
   EXPECT_TRUE(pace.is_due(13000));
-  pace.passed(100'000, 60'000);
+  pace.passed(100'000, 60'000, true);
   EXPECT_TRUE(pace.is_due(130'000)) << "no rarer than Slurm's";
 }
 

@@ -101,7 +101,12 @@ void count_backfill(Statistics& statistics, const sched::BackfillCount& count, T
 void Scheduler::request() {
   wanted_ = true;
   if (!running_ && !stopped_) return io::spawn(run());
-  if (patience_.is_over(context_.replica.snapshot()->active.size())) pause_.end();
+  if (is_urgent()) pause_.end();
+}
+
+bool Scheduler::is_urgent() const {
+  const auto state = context_.replica.snapshot();
+  return patience_.is_over(state->active.size()) || new_jobs_.are_waiting(*state);
 }
 
 io::Task<> Scheduler::run() {
@@ -132,7 +137,7 @@ io::Task<> Scheduler::run() {
       continue;
     }
     const std::uint64_t begin_us = io::monotonic_us();
-    sched::Limits these = limits(begin_us / 1000);
+    sched::Limits these = limits(*snapshot, begin_us / 1000);
     if (by_partition)
       these.closed_partitions = completing_partitions(*snapshot, context_.config->complete_wait, io::now());
     if (!these.closed_partitions.empty())
@@ -157,23 +162,29 @@ io::Task<> Scheduler::run() {
     count_backfill(context_.statistics, plan.backfill, io::now());
     log_plan(*snapshot, plan, took_us);
     const bool has_searched = plan.backfill.tried != 0;
-    if (has_searched) pace_.passed(io::monotonic_ms(), took_us / 1000);
+    if (has_searched)
+      pace_.passed(io::monotonic_ms(), took_us / 1000, std::ranges::any_of(plan.starts, &sched::Placement::backfilled));
     const bool puts_backfill_off = has_searched && !pace_.is_due(io::monotonic_ms());
     if (puts_backfill_off)
       log(Level::debug, "sched.backfill_slow", {{"ms", took_us / 1000}, {"tried", plan.backfill.tried}});
     const bool starts_some = !plan.starts.empty();
     if (plan.waiting.size() == kWaitingMax) wanted_ = true;
     patience_.passed(snapshot->active.size(), plan.starts.size());
+    new_jobs_.passed(*snapshot, plan);
     auto committing = commit(std::move(plan), *snapshot);
     if (!co_await committing) break;
-    if (starts_some || puts_backfill_off || patience_.is_over(context_.replica.snapshot()->active.size())) continue;
+    if (starts_some || puts_backfill_off || is_urgent()) continue;
     co_await pause_.rest(pause_ms(took_us));
   }
   running_ = false;
 }
 
-sched::Limits Scheduler::limits(std::uint64_t now_ms) {
-  const bool backfills = pace_.is_due(now_ms);
+sched::Limits Scheduler::limits(const state::ClusterState& state, std::uint64_t now_ms) {
+  const bool backfills = pace_.is_due(now_ms) && !(new_jobs_.are_waiting(state) && pace_.gives_way());
+  if (backfills)
+    backfill_timer_.stop();
+  else
+    backfill_timer_.start(pace_.left_ms(now_ms) + 1);
   const bool tell_starts = backfills && now_ms - starts_told_ms_ >= kStartsEveryMs;
   if (tell_starts) starts_told_ms_ = now_ms;
   sched::Limits limits = scheduler_limits(*context_.config, context_.backfill_policy);

@@ -271,10 +271,10 @@ std::uint32_t Policy::before(const Claimant& job, std::vector<Breach>* all) cons
   for (const Assoc* assoc = books_->assocs().find(job.assoc); assoc;
        assoc = books_->assocs().find(assoc->parent_id), own = false) {
     const AssocLimits& limits = assoc->limits;
-    const std::uint32_t jobs = used_by(scope_key(Scope::assoc, assoc->id)).jobs();
+    const auto jobs = [&] { return used_by(scope_key(Scope::assoc, assoc->id)).jobs(); };
     taken.breaches.assoc = assoc;
     if (!taken.has(Plain::grp_jobs) && limits.grp_jobs != kNone &&
-        has_all_jobs(taken, reason_assoc_grp_jobs, limits.grp_jobs, jobs))
+        has_all_jobs(taken, reason_assoc_grp_jobs, limits.grp_jobs, jobs()))
       return reason_assoc_grp_jobs;
     if (!taken.has(Plain::grp_wall) && limits.grp_wall != kNone) {
       const Usage* usage = assoc_usage_.find(assoc->id);
@@ -286,7 +286,7 @@ std::uint32_t Policy::before(const Claimant& job, std::vector<Breach>* all) cons
     }
     if (!own) continue;  // the rest has come down from there
     if (!taken.has(Plain::max_jobs_account) && !taken.has(Plain::max_jobs_user) && limits.max_jobs != kNone &&
-        has_all_jobs(taken, reason_assoc_max_jobs, limits.max_jobs, jobs))
+        has_all_jobs(taken, reason_assoc_max_jobs, limits.max_jobs, jobs()))
       return reason_assoc_max_jobs;
     if (!taken.has(Plain::max_wall) && limits.max_wall_pj != kNone && job.time_limit != kNoVal32 &&
         is_too_long(taken, reason_assoc_max_wall, limits.max_wall_pj, counted_minutes(*books_, job, job.time_limit)))
