@@ -77,14 +77,11 @@ Result<Link> link_before(std::string_view sealed) {
   return Link{header.index - 1, header.previous_crc};
 }
 
-std::string seal_snapshot(std::string_view state, Link link) {
+std::string seal_snapshot(std::string state, Link link) {
   SnapshotHeader header{kSnapshotMagic, 0, link.index, link.crc, 0, state.size()};
   header.crc = crc_of(header, state);
-  std::string out;
-  out.reserve(sizeof header + state.size());
-  out.append(reinterpret_cast<const char*>(&header), sizeof header);
-  out.append(state);
-  return out;
+  state.insert(0, reinterpret_cast<const char*>(&header), sizeof header);  // in place, if there is room
+  return state;
 }
 
 Result<std::string_view> open_snapshot(std::string_view sealed, Link& link) {

@@ -34,7 +34,7 @@ Result<std::string_view> open_entry(std::string_view sealed, Link& link);
 /// What must come before the sealed entry. Not checked further than its own format. Errors: corrupt.
 Result<Link> link_before(std::string_view sealed);
 
-std::string seal_snapshot(std::string_view state, Link link);
+std::string seal_snapshot(std::string state, Link link);
 /// The state inside; sets `link`. Errors: corrupt.
 Result<std::string_view> open_snapshot(std::string_view sealed, Link& link);
 

@@ -31,7 +31,8 @@ Result<void> fill(const std::string& directory, const RaftOptions& options, std:
   FLURM_TRY(std::vector<Member> members, founders(options));
   wal::WholeLog whole{.vote = {.term = 1}};
   // The list of members counts as an entry, too.
-  whole.snapshots.push_back({{index + 1, 1, {1, std::move(members)}}, seal_snapshot(state, {index, crc32c(state)})});
+  whole.snapshots.push_back(
+      {{index + 1, 1, {1, std::move(members)}}, seal_snapshot(std::string(state), {index, crc32c(state)})});
   FLURM_TRY(const auto folder, open_folder(directory, wal::Access::create));
   FLURM_TRY_VOID(make_log(*folder, wal_options(options), whole, identity));
   return {};

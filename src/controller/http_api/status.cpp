@@ -11,6 +11,7 @@
 #include "io/clock.hpp"
 #include "model/waiting_users.hpp"
 #include "state/command.hpp"
+#include "state/jobs/queue_room.hpp"
 
 namespace flurm::api {
 namespace {
@@ -36,7 +37,7 @@ bool has_old_records(const State& state) {
 
 std::string_view submissions_refused(const State& state) {
   if (state.drain.on) return "'flurm drain' is in effect";
-  if (state.job_count() >= state.settings.max_job_count) return "MaxJobCount is reached";
+  if (state::is_queue_full(state)) return "MaxJobCount is reached";
   const auto accepts = [](const auto& partition) { return (partition->state_up & partition_state::submit) != 0; };
   return std::ranges::any_of(state.partitions, accepts) ? "" : "no partition accepts jobs";
 }

@@ -12,6 +12,7 @@
 #include "state/cluster/triggers.hpp"
 #include "state/jobs/accrual.hpp"
 #include "state/jobs/checkpoints.hpp"
+#include "state/jobs/job_purge.hpp"
 #include "state/jobs/kept_nodes.hpp"
 #include "state/jobs/mail.hpp"
 #include "state/jobs/pending_rules.hpp"
@@ -35,7 +36,7 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
   if (state::reservations_due(state, now, resv_over_run_s) || state::triggers_due(state, now) ||
       state::reboots_due(state, now) || state::usage_due(state, now) || state::turns_due(state, now) ||
       state::accrual_due(state) || state::audit::expiry_due(state.audit_trail, now) ||
-      state::node_purge_due(state, now) || state::kept_nodes_are_due(state, now))
+      state::node_purge_due(state, now) || state::kept_nodes_are_due(state, now) || state::has_surplus_tasks(state))
     return true;
   bool due = !state.active.for_each([&](std::uint64_t, const auto& job) {
     if (!job->state.running()) return true;

@@ -155,6 +155,10 @@ std::string TaskSet::hex_mask() const {
   std::string digits(top / 4 + 1, '0');
   for (const Range& range : ranges_)
     for (std::uint64_t n = range.first; n <= range.last; n += range.step) {
+      if (const std::size_t whole = range.step == 1 && n % 4 == 0 ? (range.last - n) / 4 : 0; whole != 0) {
+        std::fill_n(digits.rbegin() + static_cast<std::ptrdiff_t>(n / 4), whole, 'F');
+        n += whole * 4;
+      }
       char& digit = digits[digits.size() - 1 - n / 4];
       const int value = (digit <= '9' ? digit - '0' : digit - 'A' + 10) | (1 << (n % 4));
       digit = "0123456789ABCDEF"[value];

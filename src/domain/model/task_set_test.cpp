@@ -14,6 +14,16 @@ TEST(TaskSet, reads_and_prints) {
   EXPECT_EQ(TaskSet::parse("0-9", 1000)->hex_mask(), "0x3FF");
 }
 
+TEST(TaskSet, a_mask_has_the_same_digits_for_ranges_and_for_single_tasks) {
+  for (const auto& [tasks, mask] : {std::pair{"0-3", "0xF"},
+                                    {"0-4", "0x1F"},
+                                    {"1-16", "0x1FFFE"},
+                                    {"4-15", "0xFFF0"},
+                                    {"0-16:4", "0x11111"},
+                                    {"2,5-18,20", "0x17FFE4"}})
+    EXPECT_EQ(TaskSet::parse(tasks, 1000)->hex_mask(), mask) << tasks;
+}
+
 TEST(TaskSet, refuses) {
   for (const char* text : {"", "a", "1-", "2-1", "1-5:0", "1,,2", "1-3x", "1001", "-1", "99999999999"})
     EXPECT_EQ(TaskSet::parse(text, 1000).error().code, Errc::invalid_array) << text;

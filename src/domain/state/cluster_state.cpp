@@ -2,6 +2,7 @@
 #include "state/cluster_state.hpp"
 
 #include <algorithm>
+#include <unordered_set>
 
 #include "acct/fields.hpp"
 #include "budget/ledger.hpp"
@@ -376,7 +377,21 @@ model::StepUses step_uses(const ClusterState& state, JobId job) {
 }
 
 std::string save(const ClusterState& state) {
-  return std::string(kMagic) + pack_with_format(state, state.format);
+  // A buffer that grows holds its bytes twice for a moment, and long scripts can be most of a controller's memory.
+  constexpr std::size_t kLongScript = 4096;
+  std::unordered_set<const char*> scripts;
+  std::size_t bytes = 0;
+  state.jobs.for_each([&](std::uint64_t, const auto& job) {
+    if (!job->payload) return true;
+    const std::string& script = job->payload->script.str();
+    if (script.size() >= kLongScript && scripts.insert(script.data()).second) bytes += script.size();
+    return true;
+  });
+  std::string out(kMagic);
+  out.reserve(2 * bytes);  // pages that are not written take no memory
+  codec::pack_to(out, state.format, state.format);
+  codec::pack_to(out, state, state.format);
+  return out;
 }
 
 std::string describe(const ClusterState& state) { return codec::dump(state, state.format, codec::Style::json); }

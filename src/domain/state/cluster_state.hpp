@@ -174,6 +174,7 @@ struct ClusterState {
   PersistentMap<JobId> replacements;       // (replaced job << 32 | job); see state/jobs/replacement.hpp
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<ArrayCounts> array_counts;  // of those, by array job
+  TaskRecords task_records;                 // and of all arrays
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
   PersistentMap<model::StepUses> step_sums;  // by job; kept from the second step on that runs at the same time
   PersistentMap<std::vector<std::uint64_t>> steps_with_ports;  // their keys, by node
@@ -225,8 +226,6 @@ struct ClusterState {
   const model::Partition* partition(std::string_view name) const;
   const model::Partition* default_partition() const;
   const model::Reservation* reservation(std::string_view name) const;
-  /// Jobs as MaxJobCount counts them: each task of an array is one.
-  std::uint64_t job_count() const { return jobs.size() + tasks_without_record; }
   /// The record of an array's task: its own, or the one that stands for the unstarted tasks. Null: no such task.
   const model::Job* array_task(JobId array_job, std::uint32_t task) const;
   /// All records of the array, or the job itself when it is none.

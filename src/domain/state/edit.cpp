@@ -14,6 +14,7 @@
 #include "state/jobs/burst_buffers.hpp"
 #include "state/jobs/cron.hpp"
 #include "state/jobs/partition_list.hpp"
+#include "state/jobs/queue_room.hpp"
 #include "state/jobs/replacement.hpp"
 #include "state/nodes/faulty_nodes.hpp"
 #include "state/jobs/het_components.hpp"
@@ -500,6 +501,7 @@ void finish_run(ClusterState& state, JobId id, Restart restart) {
     if (j.priority != 0 && j.reason != model::JobReason::begin_time) j.reason = model::JobReason::none;
     start_over(state, j, restart);
   });
+  if (const Job& job = *state.job(id); job.array && job.state.pending()) hold_crowded_array(state, job.array->array_job);
   std::vector<std::uint64_t> done;
   state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const EffectPtr& effect) {
     if (effect->job != id) return false;

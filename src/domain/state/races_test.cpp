@@ -143,22 +143,6 @@ TEST(Races, a_job_cancelled_for_its_dependency_decides_about_those_behind_it) {
   EXPECT_TRUE(w.at(behind).dependencies.empty());
 }
 
-TEST(Races, tasks_count_as_jobs) {
-  World w;
-  w.state.settings.max_job_count = 10;
-  EXPECT_EQ(w.run([&] {
-               SubmitJob submit = w.job();
-               submit.array.emplace();
-               submit.array->pending = *model::TaskSet::parse("0-8", 100);
-               return submit;
-             }())
-                .code,
-            Errc::success);
-  EXPECT_EQ(w.state.job_count(), 9u);
-  EXPECT_EQ(w.run(w.job()).code, Errc::success);
-  EXPECT_NE(w.run(w.job()).code, Errc::success);
-}
-
 TEST(Races, without_a_free_number_a_task_waits) {
   World w;
   const JobId array = w.submit_array("0-2");

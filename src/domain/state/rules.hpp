@@ -305,6 +305,8 @@ enum class Rule : std::uint16_t {  // NOLINT(performance-enum-size): the type of
   names_causes = 22,
   /// Accounting learns of a resumption also if the same command suspends the job again.
   reports_each_resumption = 22,
+  /// An array counts as one job for MaxJobCount, and the records of its tasks have their own bounds.
+  counts_arrays_once = 22,
 };
 
 constexpr std::uint16_t first_format(Rule rule) { return std::to_underlying(rule); }

@@ -730,6 +730,7 @@ TEST(State, invariants_hold_under_random_commands) {
     EXPECT_EQ(loaded->job_effects.size(), w.state.job_effects.size());
     EXPECT_EQ(loaded->steps.size(), w.state.steps.size());
     EXPECT_EQ(loaded->tasks_without_record, w.state.tasks_without_record);
+    EXPECT_EQ(loaded->task_records, w.state.task_records);
     EXPECT_EQ(loaded->pending_tasks, w.state.pending_tasks);
     EXPECT_EQ(loaded->submitted.size(), w.state.submitted.size());
     w.state.submitted.for_each([&](std::uint64_t scope, const auto& count) {

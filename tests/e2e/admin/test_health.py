@@ -34,7 +34,8 @@ class Health(unittest.TestCase):
         self.expect("degraded: .*no partition accepts jobs")
         c.run("scontrol", "update", "partition=debug", "state=down")
         self.expect("healthy")
-        c.submit("-a1-3")
+        for _ in range(3):
+            c.submit()
         self.expect("degraded: .*MaxJobCount")
 
     def test_follower_cannot_write(self):

@@ -175,11 +175,13 @@ class Submission(unittest.TestCase):
                              c.try_run("sbatch", *options.split(), *SLEEP).returncode == 0)
 
     def test_what_only_the_whole_request_or_the_state_rejects(self):
-        with Observed(1, "MaxJobCount=2\nEnforcePartLimits=ALL\nPartitionName=short Nodes=n1 MaxTime=30\n") as c:
+        with Observed(1, "MaxJobCount=1\nEnforcePartLimits=ALL\nPartitionName=short Nodes=n1 MaxTime=30\n") as c:
             self.assertEqual(self.starts(c, "-t60")[0], "now")
-            for options in ("-t60 -pdebug,short", "-a1-3", "#FLURM --retry=many"):
+            for options in ("-t60 -pdebug,short", "#FLURM --retry=many"):
                 self.assertEqual({text[:8] for text in self.starts(c, options)}, {"rejected"}, options)
             self.assertRegex(c.tool("where", "-n1", env={"SBATCH_TIMELIMIT": "60"}).stdout, r"short +rejected")
+            c.submit("-H")
+            self.assertEqual({text[:8] for text in self.starts(c, "-t10")}, {"rejected"})
 
     def test_the_sites_plugins(self):
         c = Observed(1, "JobSubmitPlugins=lua,throttle\nSchedulerParameters=jobs_per_user_per_hour=1\n")

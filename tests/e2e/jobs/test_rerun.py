@@ -204,7 +204,7 @@ class InTheQueue(unittest.TestCase):
 
 class PurgedTasks(unittest.TestCase):
     def test_they_run_again_in_their_array(self):
-        with Configured(*LIMITS_MEMORY, "MinJobAge=2", "MaxJobCount=12") as c:
+        with Configured(*LIMITS_MEMORY, "MinJobAge=2", "MaxArraySize=100001") as c:
             script = SWEEP.replace("esac", f"  8) {c.gate('last')};;\nesac")
             array = c.submit("-a1-8", "--mem=25", script=script)
             dependent = c.submit(f"-dafterok:{array}")
@@ -214,8 +214,8 @@ class PurgedTasks(unittest.TestCase):
             self.assertEqual(groups(c, array), [("error", 3, "2-3"), ("error", 4, "5"), ("oom", None, "1")])
             self.assertEqual(waited(c, array + "_5"), (4, f"{array}_5: FAILED (error, exit code 4)"))
 
-            filler = c.submit("-H", "-a1-8")
-            self.assertIn("MaxJobCount=12", refusal(c, "rerun", array))
+            filler = c.submit("-H", "-a1-100000", f"-daftercorr:{array}")
+            self.assertIn("beside the 100000 that can wait", refusal(c, "rerun", array))
             self.assertEqual(len(c.squeue("%i", "-tall", "-j", array)), 1)
             c.run("scancel", filler)
             wait_purged(c, filler)

@@ -8,6 +8,7 @@
 #include "handlers/access/job_targets.hpp"
 #include "handlers/context/controller.hpp"
 #include "io/clock.hpp"
+#include "state/jobs/queue_room.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -119,6 +120,19 @@ CommandParts divide_targets(const state::ClusterState& state, const std::vector<
   return out;
 }
 
+Result<void> check_room_for_change(const state::ClusterState& state, const std::vector<Target>& targets) {
+  std::uint64_t count = 0;
+  for (const Target& target : targets) {
+    const model::Job* named = target.whole_array || target.tasks.empty() ? nullptr : state.job(target.job);
+    const model::Job* own = named && named->array ? unstarted_record(state, {.job = named->array->array_job}) : nullptr;
+    // The tasks of an array with an aftercorr dependency have been counted already.
+    if (!own || state::has_corresponding_tasks(own->dependencies)) continue;
+    const std::uint32_t tasks = own->array->pending.common(target.tasks).count();
+    if (tasks != own->array->pending.count()) count += tasks;
+  }
+  return state::check_room_for_tasks(state, count);
+}
+
 io::Task<Result<state::Reply>> propose_in_turn(Controller& c, std::uint32_t uid, std::size_t records,
                                                state::Command command) {
   constexpr std::size_t kFewRecords = 64;
@@ -137,6 +151,9 @@ io::Task<Result<state::Reply>> propose_in_parts(Controller& c, Audit audit, std:
   std::vector<Target>* const targets = targets_in(command);
   const auto* cancel = std::get_if<state::CancelJobs>(&command);
   const bool ends_jobs = cancel && cancel->signal == state::kSigKill && !(cancel->flags & kill_flag::steps_only);
+  if (targets && !ends_jobs)
+    if (const Result<void> room = check_room_for_change(*c.replica.snapshot(), *targets); !room)
+      co_return state::Reply{.code = room.error().code, .text = room.error().text};
   const std::size_t whole_max = ends_jobs ? kWholeCancellationMax : kRecordsPerPart;
   CommandParts divided =
       targets ? divide_targets(*c.replica.snapshot(), *targets, ends_jobs, whole_max) : CommandParts();

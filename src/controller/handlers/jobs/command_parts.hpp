@@ -24,6 +24,9 @@ struct CommandParts {
 CommandParts divide_targets(const state::ClusterState& state, const std::vector<state::Target>& targets, bool ends_jobs,
                             std::size_t whole_max = kRecordsPerPart);
 
+/// Whether there is room for the records that a change of `targets` splits off their arrays. Errors: disabled.
+Result<void> check_room_for_change(const state::ClusterState& state, const std::vector<state::Target>& targets);
+
 /// Proposes a command that changes about `records` job records. Unless those are few, it waits for the user's turn.
 /// Errors: as Replica::propose().
 io::Task<Result<state::Reply>> propose_in_turn(Controller& c, std::uint32_t uid, std::size_t records,

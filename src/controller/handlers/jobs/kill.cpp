@@ -87,6 +87,10 @@ std::size_t records_reordered(const state::ClusterState& state, const std::vecto
 }  // namespace
 
 Answer target_answer(Controller& c, const Call& call, const std::string& named, const state::Reply& reply) {
+  if (reply.code == Errc::disabled && reply.results.empty() && !reply.text.empty()) {  // scontrol prints no other text
+    const wire::JobArrayResponse response{.tasks = {{static_cast<std::uint32_t>(reply.code), named, reply.text}}};
+    return answer(call, wire::MsgType::RESPONSE_JOB_ARRAY_ERRORS, response);
+  }
   if (reply.code == Errc::success || reply.results.empty()) return rc_answer(call, public_code(reply.code));
   const auto snapshot = c.replica.snapshot();
   std::map<Errc, Bitmap> tasks;

@@ -162,6 +162,7 @@ bool is_explained(const Error& error) {
     case Errc::requested_node_config_unavailable:
     case Errc::fed_no_valid_clusters:
     case Errc::pathname_too_long:
+    case Errc::error_on_desc_to_record_copy:
       return !error.text.empty();
     case Errc::access_denied:
       return error.text == kOnlyAdminsReboot;

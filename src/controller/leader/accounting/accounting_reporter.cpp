@@ -2,6 +2,7 @@
 #include "leader/accounting/accounting_reporter.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "base/log.hpp"
 #include "conf/lines.hpp"
@@ -55,9 +56,27 @@ auto user_name_lookup(auth::Users& users, bool& is_out) {
   };
 }
 
-/// AccountingStorageParameters=max_step_records. It does not apply to the batch, extern and interactive steps.
+/// Each start of a task changes its array's record, which has a bit for every task. Marks the reports of such a record
+/// that the next one replaces.
+std::vector<bool> replaced_reports(const std::vector<std::shared_ptr<const Report>>& reports) {
+  std::vector<bool> replaced(reports.size());
+  std::map<JobId, std::size_t> last;  // of each array's record, unless that report must be sent
+  for (std::size_t i = 0; i < reports.size(); ++i) {
+    const Report& report = *reports[i];
+    if (!report.job) continue;
+    const auto earlier = last.extract(report.job->id);
+    if (report.kind != Report::Kind::job_start || report.job->pending_count() == 1) continue;
+    if (earlier) replaced[earlier.mapped()] = true;
+    if (!report.payload) last[report.job->id] = i;
+  }
+  return replaced;
+}
+
+/// Omits those, and the steps beyond AccountingStorageParameters=max_step_records. That limit does not apply to the
+/// batch, extern and interactive steps.
 template <class Reports>
-void omit_surplus_steps(Reports& reports, std::vector<std::uint64_t>& db_index, const conf::Config& config) {
+void omit_needless_reports(Reports& reports, std::vector<std::uint64_t>& db_index, const conf::Config& config) {
+  const std::vector<bool> replaced = replaced_reports(reports);
   std::uint64_t most = kNoVal32;
   for (const std::string_view item : conf::split_list(config.accounting_storage_params))
     if (const std::size_t equals = item.find('='); same_word(item.substr(0, equals), "max_step_records"))
@@ -65,6 +84,7 @@ void omit_surplus_steps(Reports& reports, std::vector<std::uint64_t>& db_index, 
   std::size_t kept = 0;
   for (std::size_t i = 0; i < reports.size(); ++i) {
     const Report& report = *reports[i];
+    if (replaced[i]) continue;
     if (report.about_step() && report.step && !report.step->reserved() && report.step->number() >= most) continue;
     db_index[kept] = db_index[i];
     reports[kept++] = reports[i];
@@ -287,7 +307,7 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
   const auto state = context_.replica.snapshot();
   Batch batch = next(*state);
   const std::uint64_t last_number = batch.reports.empty() ? 0 : batch.reports.back()->number;
-  omit_surplus_steps(batch.reports, batch.db_index, *context_.config);
+  omit_needless_reports(batch.reports, batch.db_index, *context_.config);
   if (batch.reports.empty() && last_number != 0) {
     auto proposal = context_.replica.propose(state::ForgetReports{.up_to = last_number});
     const Result<state::Reply> reply = co_await proposal;

@@ -56,6 +56,7 @@ void forget_what_slurm_has(ClusterState& state) {
   state.federation_timers = {};
   state.array_tasks = {};
   state.array_counts = {};
+  state.task_records = {};
   state.dependency_watch.forget();
   state.finished = {};
   state.steps = {};

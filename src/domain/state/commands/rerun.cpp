@@ -16,6 +16,7 @@
 #include "state/jobs/partition_list.hpp"
 #include "state/jobs/pending_rules.hpp"
 #include "state/jobs/purged_tasks.hpp"
+#include "state/jobs/queue_room.hpp"
 #include "state/jobs/replacement.hpp"
 #include "state/jobs/requeue_ended.hpp"
 #include "state/reservations/reservations.hpp"
@@ -97,9 +98,9 @@ class Rerun {
       pending.request = std::move(request);
     };
     if (is_purged) {
-      if (state_.job_count() >= state_.settings.max_job_count)
-        return fail(Errc::disabled, "the purged tasks do not fit into the queue (MaxJobCount={}); select fewer",
-                    state_.settings.max_job_count);
+      if (!check_room_for_tasks(state_, 1))
+        return fail(Errc::disabled, "the purged tasks do not fit beside the {} that can wait one by one; select fewer",
+                    waiting_tasks_max(state_));
       // With its old ID, the attempts and accounting show one job.
       if (job.id.v == 0 || state_.first_of_array(job.id)) job.id = new_job_id(state_);
       if (job.id.v == 0) return fail(Errc::disabled, "all job IDs are in use");

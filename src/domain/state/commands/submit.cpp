@@ -11,6 +11,7 @@
 #include "state/edit.hpp"
 #include "state/cluster/federation.hpp"
 #include "state/jobs/het_components.hpp"
+#include "state/jobs/queue_room.hpp"
 #include "state/reservations/reservations.hpp"
 #include "state/rules.hpp"
 #include "state/jobs/time_limit.hpp"
@@ -23,8 +24,6 @@ using model::JobReason;
 
 /// The parts of the request that may have become impossible since the controller looked.
 Errc still_valid(const ClusterState& state, const SubmitJob& command) {
-  const std::uint64_t tasks = command.array ? command.array->pending.count() : 1;
-  if (state.job_count() + tasks > state.settings.max_job_count) return Errc::error_on_desc_to_record_copy;
   for (std::string_view name : split_names(command.partitions))
     if (!state.partition(name)) return Errc::invalid_partition_name;
   if (command.partitions.empty()) return Errc::default_partition_not_set;
@@ -55,6 +54,9 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {}, std::
     if (!own) return {.code = own.error().code, .text = own.error().text};
     record = std::move(*own);
   }
+  const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
+  if (auto room = check_room_for_job(state, tasks, command.dependencies); !room)
+    return {.code = room.error().code, .text = room.error().text};
   if (const Errc code = still_valid(state, command); code != Errc::success) return {.code = code};
   auto dependencies = command.dependencies;
   bind_dependencies(state, dependencies);
@@ -66,7 +68,6 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {}, std::
   if (auto able = check_expansion(state, dependencies, command.partitions, charged_to->qos); !able)
     return {.code = able.error().code, .text = able.error().text};
   std::uint32_t time_limit = command.time_limit;
-  const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
   const model::BurstBuffer* buffer = command.buffer ? &*command.buffer : nullptr;
   if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, buffer, time_limit);
       !within && !is_check)

@@ -87,6 +87,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
   release_kept_nodes(state);
   let_accrue(state);
   purge_old_jobs(state);
+  purge_surplus_tasks(state);
   purge_removed_nodes(state);
   audit::enforce_limits(state.audit_trail, state.now);
   reboot_nodes(state, command.unheard_until);

@@ -1,6 +1,7 @@
 // state/jobs/array_progress.cpp — see array_progress.hpp.
 #include "state/jobs/array_progress.hpp"
 
+#include <algorithm>
 #include <memory>
 
 #include "state/cluster_state.hpp"
@@ -27,7 +28,18 @@ bool is_counted(const model::Job* job) {
   return job && job->array && job->array->task != kNoVal32 && job->array->array_job != job->id;
 }
 
+TaskRecords task_records_of(const model::Job* job) {
+  if (!job || !job->array) return {};
+  const bool waits = job->state.pending();
+  if (is_counted(job)) return {.all = 1, .finished = job->state.finished() ? 1U : 0U, .waiting = waits ? 1U : 0U};
+  return {.waiting = waits && has_corresponding_tasks(job->dependencies) ? job->pending_count() - 1 : 0};
+}
+
 }  // namespace
+
+bool has_corresponding_tasks(const std::vector<model::Dependency>& dependencies) {
+  return std::ranges::count(dependencies, model::Dependency::Type::after_correspond, &model::Dependency::type) != 0;
+}
 
 Progress progress_of(const model::Job& job) {
   return {.known = true,
@@ -56,6 +68,10 @@ Progress progress_of_task(const ClusterState& state, JobId array, std::uint32_t 
 }
 
 void count_in_array(ClusterState& state, const model::Job* old, const model::Job* job) {
+  const TaskRecords removed = task_records_of(old), added = task_records_of(job);
+  state.task_records.all += added.all - removed.all;
+  state.task_records.finished += added.finished - removed.finished;
+  state.task_records.waiting += added.waiting - removed.waiting;
   const bool was = is_counted(old), is = is_counted(job);
   if (was == is && (!is || progress_of(*old) == progress_of(*job))) return;
   const JobId array = (is ? job : old)->array->array_job;

@@ -3,6 +3,7 @@
 // Dependencies and mails ask this whenever a task starts or ends. The counts are derived from the jobs and not stored.
 #pragma once
 #include <cstdint>
+#include <vector>
 
 #include "model/job.hpp"
 
@@ -14,6 +15,16 @@ struct ClusterState;
 struct ArrayCounts {
   std::int32_t records = 0, pending = 0, ended = 0, finished = 0, good = 0, staged_out = 0;
 };
+
+/// The same records, of all arrays.
+struct TaskRecords {
+  std::uint64_t all = 0, finished = 0;
+  std::uint64_t waiting = 0;  ///< includes the tasks that an aftercorr dependency will give a record
+  bool operator==(const TaskRecords&) const = default;
+};
+
+/// Whether one of them is aftercorr.
+bool has_corresponding_tasks(const std::vector<model::Dependency>& dependencies);
 
 struct Progress {
   bool known = false;    ///< there is a record

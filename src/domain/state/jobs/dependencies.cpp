@@ -300,6 +300,8 @@ Result<void> check_targets_known(const ClusterState& state, const model::JobRequ
     if (!depends_on_result(each)) continue;
     if (is_slurms(state, each.job) || state.federation.sibling(model::origin_of(each.job))) continue;
     if (state.follows(Rule::knows_purged_results) && !progress_of_target(state, each).known) return fail(Errc::dependency);
+    // A task may have been purged long before MinJobAge, and its result is known by now.
+    if (each.task < kNoVal32 && state.follows(Rule::counts_arrays_once)) continue;
     if (needs_record && each.type != Dependency::Type::after_correspond &&
         !(each.task == kInfinite32 ? state.first_of_array(each.job) : record_of(state, each)))
       return fail(Errc::dependency);

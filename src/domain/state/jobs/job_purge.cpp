@@ -2,7 +2,9 @@
 #include "state/jobs/job_purge.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "state/edit.hpp"
@@ -102,6 +104,32 @@ void purge_old_jobs(ClusterState& state) {
   if (due.empty()) return;
   const JobIds kept = state.follows(Rule::keeps_awaited_jobs) ? jobs_kept_for_requeues(state) : JobIds();
   for (std::size_t i = 0; i < due.size(); ++i) purge_if_old(state, due[i], kept, due);
+}
+
+bool has_surplus_tasks(const ClusterState& state) {
+  return state.follows(Rule::counts_arrays_once) && state.task_records.finished > state.settings.max_job_count;
+}
+
+void purge_surplus_tasks(ClusterState& state) {
+  if (!has_surplus_tasks(state)) return;
+  // A tenth more goes, so that the walk past the other finished jobs is paid for by the tasks that it purges.
+  const std::uint64_t kept = state.settings.max_job_count - (state.settings.max_job_count / 10);
+  const std::uint64_t share = kept / state.array_counts.size();
+  PersistentMap(state.finished).for_each([&](std::uint64_t order, const auto& finished) {
+    const auto job = state.jobs.get(finished->job.v);
+    if (!job || !job->array || job->array->task == kNoVal32 || job->array->array_job == job->id) return true;
+    if (!job->state.finished() || !job->staged_out() || job->end_time > finished->end_time) return true;
+    if (std::cmp_less_equal(state.array_counts.find(job->array->array_job.v)->finished, share)) return true;
+    const JobId array = job->array->array_job;
+    forget(state, *job);
+    // The array's own record may have stayed for this task, and is looked at when the entry is old.
+    if (state.array_counts.find(array.v) || state.settings.min_job_age_s == 0) {
+      state.finished.erase(order);
+    } else {
+      state.finished.set(order, std::make_shared<const Finished>(Finished{array, finished->end_time}));
+    }
+    return state.task_records.finished > kept;
+  });
 }
 
 void release_awaited_jobs(ClusterState& state, const model::Job& ended) {

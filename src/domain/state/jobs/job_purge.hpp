@@ -14,6 +14,11 @@ bool may_outlive_awaited_jobs(const model::Job& job);
 
 void purge_old_jobs(ClusterState& state);
 
+/// Whether more than MaxJobCount finished tasks have a record.
+bool has_surplus_tasks(const ClusterState& state);
+/// Purges the oldest of them early, from the arrays that have the most. Their results stay (task_results.hpp).
+void purge_surplus_tasks(ClusterState& state);
+
 /// Call it when an ended job is requeued: the jobs that stayed for its dependencies can be purged again.
 void release_awaited_jobs(ClusterState& state, const model::Job& ended);
 

@@ -44,7 +44,7 @@ TEST(Rerun, a_purged_task_survives_a_snapshot_and_returns_with_its_id) {
   const ClusterState loaded = load(save(w.state)).value();
   EXPECT_EQ(state_hash(loaded), state_hash(w.state));
   EXPECT_EQ(loaded.pending_tasks, w.state.pending_tasks);
-  EXPECT_EQ(loaded.job_count(), w.state.job_count());
+  EXPECT_EQ(loaded.task_records, w.state.task_records);
 }
 
 TEST(Rerun, is_all_or_nothing) {

@@ -84,17 +84,19 @@ TEST_F(PurgedTasks, aftercorr_follows_each_purged_task) {
   EXPECT_EQ(fate(*w.state.array_task(next, 3)), "runs");
 }
 
-TEST_F(PurgedTasks, afterok_and_afternotok_need_a_record) {
+TEST_F(PurgedTasks, afterok_and_afternotok_need_a_record_or_the_result_of_a_task) {
   const JobId job = w.submit();
   w.start(job);
   w.finish(job, kTaskFails);
   const JobId array = partly_purged_array();
-  for (const std::string& target : {std::to_string(job.v), fmt::format("{}_1", array.v)}) {
+  for (const std::string& target : {std::to_string(job.v), fmt::format("{}_4", array.v)}) {
     EXPECT_EQ(submit(wire::v24_11, "afterok:" + target).code, Errc::dependency) << target;
     EXPECT_EQ(submit(wire::v26_05, "afternotok:" + target).code, Errc::dependency) << target;
     EXPECT_EQ(fate(w.at(submit(wire::v24_11, "afterany:" + target).job)), "runs") << target;
   }
   EXPECT_EQ(fate(w.at(submit(wire::v24_11, fmt::format("afterok:{}_3", array.v)).job)), "waits");
+  EXPECT_EQ(fate(w.at(submit(wire::v26_05, fmt::format("afterok:{}_1", array.v)).job)), "never");
+  EXPECT_EQ(fate(w.at(submit(wire::v26_05, fmt::format("afterok:{}_2", array.v)).job)), "runs");
 }
 
 TEST_F(PurgedTasks, clients_of_22_05_are_not_rejected_and_get_the_result_of_the_task) {
