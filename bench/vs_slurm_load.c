@@ -3,6 +3,7 @@
  *   vs_slurm_load submit JOBS CLIENTS PARTITION   every client submits its part, one after the other
  *   vs_slurm_load loop JOBS CLIENTS PARTITION     the same with jobs as from a user's loop of sbatch: each has its own name,
  *                                                 and all bring a script of 1 KB and 50 variables of 80 bytes
+ *   vs_slurm_load site JOBS CLIENTS USERS         jobs of many shapes, of the users from UID 50000 on; see commands_site.py
  *   vs_slurm_load ping PINGS CLIENTS -            a connection and four MUNGE operations each, and no work
  *   vs_slurm_load ping PINGS CLIENTS FOLDER       after each the client waits for a write to the disk there: the bound
  *   vs_slurm_load list LISTS                      the whole job list, as squeue fetches it
@@ -114,7 +115,7 @@ static void wait_for_the_disk(void) {
   pthread_mutex_unlock(&journal->mutex);
 }
 
-static enum { ALIKE, OF_A_LOOP, PINGS } kind = ALIKE;
+static enum { ALIKE, OF_A_LOOP, OF_A_SITE, PINGS } kind = ALIKE;
 
 static void as_of_a_loop(job_desc_msg_t *job, unsigned number) {
   enum { VARIABLES = 50 };
@@ -132,6 +133,25 @@ static void as_of_a_loop(job_desc_msg_t *job, unsigned number) {
   job->script = script;
   job->environment = variables;
   job->env_size = VARIABLES;
+}
+
+/* A quarter needs GPUs, a tenth several nodes, and one in fifty is an array. Low UIDs submit the most. */
+static void as_of_a_site(job_desc_msg_t *job, unsigned index, unsigned users) {
+  static char script[] = "#!/bin/sh\nsleep 1d\n", gpus[20];
+  srandom(index);
+  as_of_a_loop(job, index);
+  job->script = script;
+  job->user_id = 50000 + (unsigned)(random() % (1 + random() % users));
+  job->group_id = 100;
+  job->partition = index % 4 == 0 ? "gpu" : "cpu";
+  job->min_nodes = job->max_nodes = job->num_tasks = index % 10 == 1 ? 2 + (unsigned)(random() % 3) : 1;
+  job->cpus_per_task = (uint16_t)(1 << random() % 5);
+  job->min_cpus = job->num_tasks * job->cpus_per_task;
+  job->pn_min_memory = 1000 * (uint64_t)(1 + random() % 16);
+  job->time_limit = 120 + 30 * (unsigned)(random() % 40);
+  snprintf(gpus, sizeof gpus, "gres/gpu:%ld", 1 + random() % 2);
+  if (index % 4 == 0) job->tres_per_node = gpus;
+  if (index % 50 == 2) job->array_inx = "1-20";
 }
 
 static int submit_one(char *partition, unsigned number) {
@@ -158,6 +178,7 @@ static int submit_one(char *partition, unsigned number) {
   job.min_nodes = job.max_nodes = job.num_tasks = job.min_cpus = 1;
   job.time_limit = 5;
   if (kind == OF_A_LOOP) as_of_a_loop(&job, number);
+  if (kind == OF_A_SITE) as_of_a_site(&job, number, (unsigned)atoi(partition));
   int failed = slurm_submit_batch_job(&job, &answer) != 0;
   if (answer) slurm_free_submit_response_response_msg(answer);
   return failed;
@@ -218,7 +239,7 @@ static void wait_until_finished(const char *partition, double begin) {
 }
 
 int main(int argc, char **argv) {
-  if (argc < 3) die("which work? submit, loop, ping, list or life; see the head of its source");
+  if (argc < 3) die("which work? submit, loop, site, ping, list or life; see the head of its source");
   const char *work = argv[1];
   unsigned count = number(argv[2], JOBS_MAX);
   size_t bytes = sizeof(struct board) + count * sizeof(double);
@@ -227,6 +248,7 @@ int main(int argc, char **argv) {
   slurm_init(NULL);
 
   if (strcmp(work, "loop") == 0) kind = OF_A_LOOP;
+  if (strcmp(work, "site") == 0) kind = OF_A_SITE;
   if (strcmp(work, "ping") == 0) kind = PINGS;
   if (kind == PINGS && argc == 5 && strcmp(argv[4], "-") != 0) open_journal(argv[4]);
   double begin = clock_ms();

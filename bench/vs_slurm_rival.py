@@ -11,7 +11,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 DEBIAN = {"24.11": "trixie", "26.05": "sid"}
-PACKAGES = ["slurm-client", "slurmctld", "slurmd", "libslurm-dev"]
+PACKAGES = ["slurm-client", "slurmctld", "slurmd", "slurmdbd", "libslurm-dev"]
 ENTERED = "FLURM_BENCH_ENTERED"
 ENTER = """
 set -e
