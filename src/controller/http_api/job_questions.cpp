@@ -1,6 +1,8 @@
 // http_api/job_questions.cpp — see job_questions.hpp.
 #include "http_api/job_questions.hpp"
 
+#include <algorithm>
+
 #include "http_api/availability.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/explanation.hpp"
@@ -18,6 +20,14 @@ policy::Target owner_of(const wire::JobRec& record) { return {.uid = record.uid,
 
 http::Response script_response(const Asked& asked, const std::string& script) {
   return asked.answer(Report{Json::object().set("script", script), ""});
+}
+
+/// An array's own record is that of the task that left it last, and others may still wait.
+const model::Job* pending_task_or(const State& state, const model::Job& own) {
+  const JobId array = model::array_id_of(own);
+  if (!state::progress_of_array(state, array).pending) return &own;
+  const std::vector<const model::Job*> records = state.with_array(array);
+  return *std::ranges::find_if(records, [](const model::Job* job) { return job->state.pending(); });
 }
 
 /// The job that `flurm rerun` has submitted for `job`, which it does once all of an array is purged. 0: none. Blocks.
@@ -65,7 +75,8 @@ io::Task<std::optional<ArraySummary>> JobQuestions::summarize_array(const Asked&
 
 io::Task<Result<Report>> JobQuestions::explain_one(const Asked& asked, const ArraySummary* array) {
   const State& state = *asked.state;
-  const auto queued = find_job(state, asked.viewer, asked.subject);
+  auto queued = find_job(state, asked.viewer, asked.subject);
+  if (array && queued && (*queued)->state.ended()) queued = pending_task_or(state, **queued);
   if (queued && (*queued)->state.pending()) {
     Report report;
     auto explaining = explaining_.run(asked.viewer.name, [&, &job = **queued] {

@@ -125,6 +125,9 @@ Result<JobRecords> accounted_records(AccountingReader& reader, UserNames& names,
                                      const JobName& name) {
   FLURM_TRY(std::vector<wire::JobRec> found, runs_of_job(reader, name.id));
   FLURM_TRY_VOID(add_replaced_arrays(reader, name.id, found));
+  std::map<std::uint32_t, std::uint32_t> throttles;  // only the record that stood for an array's pending tasks has one
+  for (const wire::JobRec& each : found)
+    if (each.array_max_tasks != 0) throttles[each.array_job_id] = each.array_max_tasks;
   JobRecords records;
   std::set<std::pair<std::uint32_t, std::uint32_t>> seen;  // by array and task, or by job
   for (const wire::JobRec& each : found) {
@@ -134,7 +137,7 @@ Result<JobRecords> accounted_records(AccountingReader& reader, UserNames& names,
       std::erase_if(tasks, [&](std::uint32_t task) { return !seen.emplace(each.array_job_id, task).second; });
       if (tasks.empty()) continue;
       if (job.array->task == kNoVal32) job.array->pending = state::task_set_of(std::move(tasks));
-      job.array->max_running = each.array_max_tasks;
+      job.array->max_running = throttles[each.array_job_id];
     } else if (!seen.emplace(each.jobid, kNoVal32).second) {
       continue;
     }

@@ -51,7 +51,7 @@ Result<RetryUpdate> checked_retry_update(const ctld::Controller& controller, con
     if (!checked.emplace(job->request.get(), job->partition, job->qos).second) continue;
     FLURM_TRY(update.warning, ctld::check_retry_options(controller, state, *job, update.command.options));
   }
-  FLURM_TRY_VOID(ctld::check_room_for_change(state, update.command.targets));
+  FLURM_TRY_VOID(ctld::check_room_for_change(state, update.command));
   return update;
 }
 

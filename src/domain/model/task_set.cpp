@@ -15,6 +15,66 @@ bool read_number(std::string_view& text, std::uint32_t& number) {
   return read.has_value();
 }
 
+/// Joins ascending numbers to ranges. The result depends only on the numbers, and not on how they are added.
+class RangeBuilder {
+ public:
+  void add(std::uint32_t n) {
+    if (ranges_.empty()) return ranges_.push_back({n, n, 1});
+    TaskSet::Range& range = ranges_.back();
+    if (range.first == range.last) range.step = n - range.first;
+    if (n - range.last == range.step) {
+      range.last = n;
+    } else if (const std::uint32_t second = range.last; drop_second()) {
+      ranges_.push_back({second, n, n - second});
+    } else {
+      ranges_.push_back({n, n, 1});
+    }
+  }
+  void add(const TaskSet::Range& more) {
+    for (std::uint32_t n = more.first;; n += more.step) {
+      add(n);
+      if (TaskSet::Range& range = ranges_.back(); n == more.last || range.step == more.step) {
+        range.last = more.last;
+        return;
+      }
+    }
+  }
+  std::vector<TaskSet::Range> finish() && {
+    if (const std::uint32_t second = ranges_.empty() ? 0 : ranges_.back().last; !ranges_.empty() && drop_second())
+      ranges_.push_back({second, second, 1});
+    return std::move(ranges_);
+  }
+
+ private:
+  /// Two lone numbers are no range.
+  bool drop_second() {
+    TaskSet::Range& range = ranges_.back();
+    if (range.count() != 2 || range.step == 1) return false;
+    range = {range.first, range.first, 1};
+    return true;
+  }
+
+  std::vector<TaskSet::Range> ranges_;
+};
+
+/// Adds each number of `range` to `inside` if `others` have it, and otherwise to `outside`.
+void divide_range(const TaskSet::Range& range, const std::vector<TaskSet::Range>& others, RangeBuilder& inside,
+                  RangeBuilder& outside) {
+  for (std::uint32_t n = range.first;;) {
+    const auto other = std::ranges::lower_bound(others, n, {}, &TaskSet::Range::last);
+    const bool is_within = other != others.end() && other->first <= n;
+    // Up to `end`, all numbers of the range share the fate of `n`.
+    const std::uint32_t end = other == others.end()           ? range.last
+                              : !is_within                    ? other->first - 1
+                              : range.step % other->step == 0 ? other->last
+                                                              : n;
+    const std::uint32_t last = n + (((std::min(end, range.last) - n) / range.step) * range.step);
+    (is_within && other->contains(n) ? inside : outside).add({n, last, range.step});
+    if (last == range.last) return;
+    n = last + range.step;
+  }
+}
+
 }  // namespace
 
 Result<TaskSet> TaskSet::parse(std::string_view text, std::uint32_t max_task) {
@@ -60,38 +120,10 @@ std::vector<std::uint32_t> TaskSet::numbers() const {
 }
 
 TaskSet TaskSet::from_sorted(const std::vector<std::uint32_t>& numbers) {
+  RangeBuilder builder;
+  for (const std::uint32_t n : numbers) builder.add(n);
   TaskSet set;
-  for (std::uint32_t n : numbers) {
-    if (!set.ranges_.empty()) {
-      Range& range = set.ranges_.back();
-      if (range.first == range.last) {
-        range.step = n - range.first;
-        range.last = n;
-        continue;
-      }
-      if (n - range.last == range.step) {
-        range.last = n;
-        continue;
-      }
-      if (range.count() == 2 && range.step > 1) {  // two lone numbers are no range: let the second begin one
-        const std::uint32_t second = range.last;
-        range.last = range.first;
-        range.step = 1;
-        set.ranges_.push_back({second, n, n - second});
-        continue;
-      }
-    }
-    set.ranges_.push_back({n, n, 1});
-  }
-  if (!set.ranges_.empty()) {
-    Range& range = set.ranges_.back();
-    if (range.count() == 2 && range.step > 1) {
-      const std::uint32_t second = range.last;
-      range.last = range.first;
-      range.step = 1;
-      set.ranges_.push_back({second, second, 1});
-    }
-  }
+  set.ranges_ = std::move(builder).finish();
   return set;
 }
 
@@ -123,23 +155,23 @@ void TaskSet::erase(std::uint32_t task) {
 }
 
 TaskSet TaskSet::common(const TaskSet& other) const {
-  if (other.count() < count()) return other.common(*this);
-  std::vector<std::uint32_t> both;
-  for (std::uint32_t n : numbers())
-    if (other.contains(n)) both.push_back(n);
-  return from_sorted(both);
+  return other.count() < count() ? TaskSet(other).take(*this) : TaskSet(*this).take(other);
 }
 
 TaskSet TaskSet::take(const TaskSet& other) {
-  std::vector<std::uint32_t> taken, left;
-  for (std::uint32_t n : numbers()) (other.contains(n) ? taken : left).push_back(n);
-  *this = from_sorted(left);
-  return from_sorted(taken);
+  RangeBuilder inside, outside;
+  for (const Range& range : ranges_) divide_range(range, other.ranges_, inside, outside);
+  ranges_ = std::move(outside).finish();
+  TaskSet taken;
+  taken.ranges_ = std::move(inside).finish();
+  return taken;
 }
 
 std::string TaskSet::text() const {
   std::string out;
-  for (const Range& range : from_sorted(numbers()).ranges_) {
+  RangeBuilder builder;
+  for (const Range& range : ranges_) builder.add(range);
+  for (const Range& range : std::move(builder).finish()) {
     if (!out.empty()) out += ',';
     out += std::to_string(range.first);
     if (range.last != range.first) out += '-' + std::to_string(range.last);

@@ -1,6 +1,9 @@
 // model/task_set_test.cpp — array texts as sbatch accepts and squeue prints them.
 #include "model/task_set.hpp"
 
+#include <random>
+
+#include "fmt/format.h"
 #include "gtest/gtest.h"
 
 namespace flurm::model {
@@ -22,6 +25,31 @@ TEST(TaskSet, a_mask_has_the_same_digits_for_ranges_and_for_single_tasks) {
                                     {"0-16:4", "0x11111"},
                                     {"2,5-18,20", "0x17FFE4"}})
     EXPECT_EQ(TaskSet::parse(tasks, 1000)->hex_mask(), mask) << tasks;
+}
+
+TEST(TaskSet, whole_ranges_give_the_same_sets_as_single_tasks) {
+  std::mt19937 chance(1);
+  const auto any_set = [&] {
+    std::string text;
+    for (auto parts = 1 + chance() % 3; parts != 0; --parts) {
+      const auto first = chance() % 40, length = chance() % 20, step = 1 + chance() % 4;
+      text += fmt::format("{}{}-{}:{}", text.empty() ? "" : ",", first, first + length, step);
+    }
+    TaskSet set = *TaskSet::parse(text, 100);
+    for (auto erased = chance() % 4; erased != 0; --erased) set.erase(static_cast<std::uint32_t>(chance() % 60));
+    return set;
+  };
+  for (int round = 0; round < 20'000; ++round) {
+    TaskSet set = any_set();
+    const TaskSet other = any_set();
+    std::vector<std::uint32_t> all, both, left;
+    for (std::uint32_t task = 0; task < 60; ++task)
+      if (set.contains(task)) (other.contains(task) ? both : left).push_back(all.emplace_back(task));
+    ASSERT_EQ(set.text(), TaskSet::from_sorted(all).text());
+    ASSERT_EQ(set.common(other), TaskSet::from_sorted(both)) << set.text() << " and " << other.text();
+    ASSERT_EQ(set.take(other), TaskSet::from_sorted(both));
+    ASSERT_EQ(set, TaskSet::from_sorted(left));
+  }
 }
 
 TEST(TaskSet, refuses) {

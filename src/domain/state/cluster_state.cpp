@@ -92,6 +92,10 @@ void rebuild_indexes(ClusterState& state) {
     state.tasks_without_record += job->pending_count() - 1;
     return true;
   });
+  state.task_results.for_each([&](std::uint64_t, const auto& entry) {
+    if (entry->failed) ++state.failed_tasks_kept;
+    return true;
+  });
   state.steps.for_each([&](std::uint64_t, const auto& step) {
     hold_step_ports(state, *step);
     return true;

@@ -175,6 +175,8 @@ struct ClusterState {
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<ArrayCounts> array_counts;  // of those, by array job
   TaskRecords task_records;                 // and of all arrays
+  PersistentMap<TaskRecords> task_records_by_user;  // only those that wait or have not started
+  std::uint64_t failed_tasks_kept = 0;      // among the task_results
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
   PersistentMap<model::StepUses> step_sums;  // by job; kept from the second step on that runs at the same time
   PersistentMap<std::vector<std::uint64_t>> steps_with_ports;  // their keys, by node

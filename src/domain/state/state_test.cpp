@@ -731,6 +731,8 @@ TEST(State, invariants_hold_under_random_commands) {
     EXPECT_EQ(loaded->steps.size(), w.state.steps.size());
     EXPECT_EQ(loaded->tasks_without_record, w.state.tasks_without_record);
     EXPECT_EQ(loaded->task_records, w.state.task_records);
+    EXPECT_EQ(loaded->task_records_by_user.size(), w.state.task_records_by_user.size());
+    EXPECT_EQ(loaded->failed_tasks_kept, w.state.failed_tasks_kept);
     EXPECT_EQ(loaded->pending_tasks, w.state.pending_tasks);
     EXPECT_EQ(loaded->submitted.size(), w.state.submitted.size());
     w.state.submitted.for_each([&](std::uint64_t scope, const auto& count) {

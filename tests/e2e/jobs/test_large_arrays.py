@@ -33,6 +33,22 @@ class LargeArrays(unittest.TestCase):
         flurm(c, "rerun", array)
         self.assertEqual(waited(c, array, dependent)[0], 0)
 
+    def test_sbatch_wait_exits_with_the_code_of_a_purged_task(self):
+        script = ("case $SLURM_ARRAY_TASK_ID in 2) exit 7;; 3) exit 5;; 40) "
+                  "while squeue -h -tF -j$SLURM_ARRAY_JOB_ID | grep -q .; do sleep 0.2; done;; esac")
+        done = self.c.try_run("sbatch", "--wait", "-a1-40%1", "--mem=1", "-o/dev/null", "--wrap", script, timeout=120)
+        self.assertEqual(done.returncode, 7)
+
+    def test_explain_shows_why_the_last_tasks_wait(self):
+        c = self.c
+        first = c.submit("-H", "-a1-3", "--mem=1", script="[ $SLURM_ARRAY_TASK_ID != 1 ]")
+        second = c.submit("-a1-3%1", "--mem=1", f"-daftercorr:{first}", script="true")
+        c.run("scontrol", "update", "job=" + first, "arraytaskthrottle=1")
+        c.run("scontrol", "release", first)
+        self.assertEqual(waited(c, f"{second}_[2-3]")[0], 0)
+        self.assertIn("never", flurm(c, "explain", second))
+        c.run("scancel", second)
+
     def test_single_tasks_of_a_million(self):
         c = self.c
         array = c.submit("-H", "-a1-1000000", "--mem=1", "-o/dev/null", script="true")
@@ -50,7 +66,7 @@ class LargeArrays(unittest.TestCase):
         self.assertIn("room for 100000", refusal(c, "update", many, "--retry=1"))
         self.assertIn("at most 100000 tasks", c.refused("sbatch", "-a1-1000000", f"-daftercorr:{array}", "--wrap=true"))
         self.assertEqual(queued(), left)
-        c.run("scontrol", "update", "job=" + array, "timelimit=5")
+        c.run("scontrol", "update", f"job={array}_[600001-650000]", "timelimit=5")
         c.run("scancel", array)
         self.assertEqual(queued(), "")
 

@@ -215,7 +215,7 @@ class PurgedTasks(unittest.TestCase):
             self.assertEqual(waited(c, array + "_5"), (4, f"{array}_5: FAILED (error, exit code 4)"))
 
             filler = c.submit("-H", "-a1-100000", f"-daftercorr:{array}")
-            self.assertIn("beside the 100000 that can wait", refusal(c, "rerun", array))
+            self.assertIn("too many array tasks wait", refusal(c, "rerun", array))
             self.assertEqual(len(c.squeue("%i", "-tall", "-j", array)), 1)
             c.run("scancel", filler)
             wait_purged(c, filler)

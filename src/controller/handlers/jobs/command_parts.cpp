@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <utility>
 
 #include "handlers/access/job_targets.hpp"
@@ -61,12 +62,30 @@ void order_for_cancellation(const state::ClusterState& state, std::vector<Target
   std::ranges::stable_sort(records.begin(), others.begin(), std::greater(), &Target::job);
 }
 
-std::vector<Target>* targets_in(state::Command& command) {
+/// Null for a command that is not divided.
+auto targets_in(auto& command) -> decltype(&std::get<state::CancelJobs>(command).targets) {
   if (auto* cancel = std::get_if<state::CancelJobs>(&command)) return &cancel->targets;
   if (auto* update = std::get_if<state::UpdateJobs>(&command)) return &update->targets;
   if (auto* requeue = std::get_if<state::RequeueJobs>(&command)) return &requeue->targets;
   if (auto* suspend = std::get_if<state::SuspendJobs>(&command)) return &suspend->targets;
   return nullptr;
+}
+
+bool is_cancellation(const state::Command& command) {
+  const auto* cancel = std::get_if<state::CancelJobs>(&command);
+  return cancel && cancel->signal == state::kSigKill && !(cancel->flags & kill_flag::steps_only);
+}
+
+/// How many more tasks would wait with a record of their own, of a target of by_record().
+std::uint64_t tasks_added(const state::ClusterState& state, const Target& record, const state::Command& command) {
+  const model::Job& job = *state.job(record.job);
+  if (!job.array) return 0;
+  if (job.state.ended()) return std::holds_alternative<state::RequeueJobs>(command) ? 1 : 0;
+  // The tasks of an array with an aftercorr dependency have been counted already.
+  if (job.pending_count() == 1 || state::has_corresponding_tasks(job.dependencies)) return 0;
+  const std::uint32_t named = record.tasks.empty() ? job.pending_count() : record.tasks.count();
+  const auto* update = std::get_if<state::UpdateJobs>(&command);
+  return named != job.pending_count() || (update && state::has_corresponding_tasks(update->dependencies)) ? named : 0;
 }
 
 /// `skips_ended`: a signal to a whole array is for the tasks that have not ended, so one that ended meanwhile is no
@@ -120,17 +139,22 @@ CommandParts divide_targets(const state::ClusterState& state, const std::vector<
   return out;
 }
 
-Result<void> check_room_for_change(const state::ClusterState& state, const std::vector<Target>& targets) {
-  std::uint64_t count = 0;
-  for (const Target& target : targets) {
-    const model::Job* named = target.whole_array || target.tasks.empty() ? nullptr : state.job(target.job);
-    const model::Job* own = named && named->array ? unstarted_record(state, {.job = named->array->array_job}) : nullptr;
-    // The tasks of an array with an aftercorr dependency have been counted already.
-    if (!own || state::has_corresponding_tasks(own->dependencies)) continue;
-    const std::uint32_t tasks = own->array->pending.common(target.tasks).count();
-    if (tasks != own->array->pending.count()) count += tasks;
-  }
-  return state::check_room_for_tasks(state, count);
+Result<void> check_room_for_change(const state::ClusterState& state, const state::Command& command) {
+  const auto* options = std::get_if<state::SetRetryOptions>(&command);
+  const std::vector<Target>* targets = options ? &options->targets : targets_in(command);
+  if (!targets || is_cancellation(command)) return {};
+  std::map<std::uint32_t, std::uint64_t> by_user;
+  for (const Target& target :
+       std::holds_alternative<state::RequeueJobs>(command) ? to_requeue(state, *targets) : *targets)
+    for (const Target& record :
+         target.whole_array || state.job(target.job) ? by_record(state, target) : std::vector<Target>())
+      by_user[state.job(record.job)->request->user_id] += tasks_added(state, record, command);
+  for (const auto& [uid, count] : by_user)
+    if (const Result<void> room = state::check_room_for_tasks(state, uid, count); !room) {
+      log(Level::info, "job.no_room_for_tasks", {{"uid", uid}, {"tasks", count}});
+      return fail(Errc::disabled, "{}; name fewer tasks, or the whole array", room.error().text);
+    }
+  return {};
 }
 
 io::Task<Result<state::Reply>> propose_in_turn(Controller& c, std::uint32_t uid, std::size_t records,
@@ -150,10 +174,9 @@ io::Task<Result<state::Reply>> propose_in_turn(Controller& c, std::uint32_t uid,
 io::Task<Result<state::Reply>> propose_in_parts(Controller& c, Audit audit, std::uint32_t uid, state::Command command) {
   std::vector<Target>* const targets = targets_in(command);
   const auto* cancel = std::get_if<state::CancelJobs>(&command);
-  const bool ends_jobs = cancel && cancel->signal == state::kSigKill && !(cancel->flags & kill_flag::steps_only);
-  if (targets && !ends_jobs)
-    if (const Result<void> room = check_room_for_change(*c.replica.snapshot(), *targets); !room)
-      co_return state::Reply{.code = room.error().code, .text = room.error().text};
+  const bool ends_jobs = is_cancellation(command);
+  if (const Result<void> room = check_room_for_change(*c.replica.snapshot(), command); !room)
+    co_return state::Reply{.code = room.error().code, .text = room.error().text};
   const std::size_t whole_max = ends_jobs ? kWholeCancellationMax : kRecordsPerPart;
   CommandParts divided =
       targets ? divide_targets(*c.replica.snapshot(), *targets, ends_jobs, whole_max) : CommandParts();
@@ -164,6 +187,11 @@ io::Task<Result<state::Reply>> propose_in_parts(Controller& c, Audit audit, std:
   std::vector<state::TargetResult> results;
   for (std::size_t i = 0; i < divided.parts.size(); ++i) {
     *targets = std::move(divided.parts[i]);
+    // Another command may have taken the room meanwhile.
+    if (const Result<void> room = check_room_for_change(*c.replica.snapshot(), command); !room)
+      co_return state::Reply{
+          .code = room.error().code,
+          .text = fmt::format("only {} of {} parts were changed: {}", i, divided.parts.size(), room.error().text)};
     const Result<state::Reply> reply = co_await propose_in_turn(c, uid, kRecordsPerPart, attributed(audit, command));
     if (!reply || reply->results.empty()) {  // the state takes no such command now
       log(Level::warn, "job.change_interrupted",

@@ -24,8 +24,8 @@ struct CommandParts {
 CommandParts divide_targets(const state::ClusterState& state, const std::vector<state::Target>& targets, bool ends_jobs,
                             std::size_t whole_max = kRecordsPerPart);
 
-/// Whether there is room for the records that a change of `targets` splits off their arrays. Errors: disabled.
-Result<void> check_room_for_change(const state::ClusterState& state, const std::vector<state::Target>& targets);
+/// Whether there is room for the waiting tasks that the command gives a record. Errors: disabled.
+Result<void> check_room_for_change(const state::ClusterState& state, const state::Command& command);
 
 /// Proposes a command that changes about `records` job records. Unless those are few, it waits for the user's turn.
 /// Errors: as Replica::propose().

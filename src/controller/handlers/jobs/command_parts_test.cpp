@@ -36,13 +36,21 @@ TEST_F(CommandPartsTest, a_command_for_few_records_stays_whole) {
 TEST_F(CommandPartsTest, a_change_may_not_give_too_many_tasks_a_record) {
   w.submit_array("1-1000000");
   const auto has_room = [&](const char* jobs) {
-    return check_room_for_change(w.state, *job_targets(w.state, jobs)).has_value();
+    return check_room_for_change(w.state, shorten(*job_targets(w.state, jobs))).has_value();
   };
   for (const char* jobs : {"1", "1_[1-1000000]", "1_[1-100000]"}) EXPECT_TRUE(has_room(jobs)) << jobs;
   EXPECT_FALSE(has_room("1_[1-100001]"));
   split("1_5");
   EXPECT_TRUE(has_room("1_[1-100000]"));
   EXPECT_FALSE(has_room("1_[6-100005]"));
+
+  state::UpdateJobs corresponding{.targets = *job_targets(w.state, "1")};
+  corresponding.dependencies = *model::parse_dependencies("aftercorr:7");
+  EXPECT_FALSE(check_room_for_change(w.state, corresponding));
+  w.cancel(*job_targets(w.state, "1_[6-7]"));
+  split("1_[10-100007]");
+  EXPECT_TRUE(check_room_for_change(w.state, state::RequeueJobs{.targets = *job_targets(w.state, "1_6")}));
+  EXPECT_FALSE(check_room_for_change(w.state, state::RequeueJobs{.targets = *job_targets(w.state, "1_[6-7]")}));
 }
 
 TEST_F(CommandPartsTest, each_named_task_is_changed_once_and_no_other) {

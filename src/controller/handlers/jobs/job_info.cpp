@@ -11,6 +11,7 @@
 #include "leader/jobs/defer_batch.hpp"
 #include "state/edit.hpp"
 #include "state/jobs/burst_buffers.hpp"
+#include "state/jobs/purged_tasks.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/job_info.hpp"
@@ -80,17 +81,34 @@ Answer reply_with_few(Controller& c, const Call& call, const state::ClusterState
 /// Calls its second argument with the records that are wanted among the first, in their order.
 using Choice = std::function<void(const PersistentMap<InfoRecord>&, const std::function<void(const InfoRecord&)>&)>;
 
+/// `sbatch --wait` exits with the highest code among the records of a finished array. So the worst of its purged tasks
+/// is listed too, if no record is as bad.
+std::optional<Job> hidden_failure(const state::ClusterState& state, JobId array) {
+  if (!state::progress_of_array(state, array).finished) return std::nullopt;
+  const state::FailedTask* worst = state::worst_failed_task(state, array);
+  if (!worst) return std::nullopt;
+  const auto is_as_bad = [&](const Job* job) {
+    return state::client_exit_code(*job) >= state::client_exit_code(worst->job);
+  };
+  if (std::ranges::any_of(state.with_array(array), is_as_bad)) return std::nullopt;
+  return state::purged_task(state, array, worst->job.array->task);
+}
+
+/// `whole_array`: the list is that of this array.
 Answer reply_with_many(Controller& c, const Call& call, Replica::Snapshot state, Choice choose,
-                       std::uint16_t show_flags) {
+                       std::uint16_t show_flags, JobId whole_array = {}) {
   Answer out;
   out.type = wire::MsgType::RESPONSE_JOB_INFO;
   auto records = c.info_cache.records(*state, io::now());
   out.make_body = [state = std::move(state), records = std::move(records), choose = std::move(choose),
-                   form = InfoForm{call.version, show_flags}] {
+                   form = InfoForm{call.version, show_flags}, whole_array] {
     const PersistentMap<InfoRecord> all = records->of(*state, form);
     LargestNodes largest;
     std::vector<std::string_view> views;
     choose(all, [&](const InfoRecord& each) { views.push_back(records->bytes(*state, each, form, largest)); });
+    std::string purged;
+    if (const auto job = whole_array.v != 0 ? hidden_failure(*state, whole_array) : std::nullopt)
+      views.push_back(purged = records->encode(*state, *job, form, largest));
     return wire::pack_job_info_array(state->now, TimeS{}, views, form.version);
   };
   return out;
@@ -110,11 +128,11 @@ bool has_few_records(const state::ClusterState& state, const std::vector<JobId>&
 }
 
 Answer reply_with_found(Controller& c, const Call& call, Replica::Snapshot state, Lookup look_up,
-                        std::uint16_t show_flags) {
+                        std::uint16_t show_flags, JobId whole_array = {}) {
   const auto found = [state, look_up = std::move(look_up)](const auto& all, const auto& take) {
     for (const Job* job : look_up(*state)) take(*all.find(job->id.v));
   };
-  return reply_with_many(c, call, std::move(state), found, show_flags);
+  return reply_with_many(c, call, std::move(state), found, show_flags, whole_array);
 }
 
 /// All that the viewer sees, of one user or of everybody. The loop does not walk a long queue.
@@ -232,10 +250,10 @@ Answer job_info_single(Controller& c, const Call& call) {
       return records;
     };
     const Job* first = state->first_of_array(id);
-    const bool is_long = first && !has_few_records(*state, {id});
+    const bool is_long = first && (!has_few_records(*state, {id}) || state::has_failed_task(*state, id));
     // A worker cannot turn the list into an error, so one record must be known to be visible.
     if (is_long && (viewer.sees(*first) || !tasks(*state).empty()))
-      return viewer.shared(reply_with_found(c, call, state, tasks, request->show_flags), call,
+      return viewer.shared(reply_with_found(c, call, state, tasks, request->show_flags, id), call,
                            fmt::format("{} {}", request->show_flags, id.v));
     if (!is_long) jobs = tasks(*state);
   }

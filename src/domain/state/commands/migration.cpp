@@ -57,6 +57,7 @@ void forget_what_slurm_has(ClusterState& state) {
   state.array_tasks = {};
   state.array_counts = {};
   state.task_records = {};
+  state.task_records_by_user = {};
   state.dependency_watch.forget();
   state.finished = {};
   state.steps = {};

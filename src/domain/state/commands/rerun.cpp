@@ -98,9 +98,8 @@ class Rerun {
       pending.request = std::move(request);
     };
     if (is_purged) {
-      if (!check_room_for_tasks(state_, 1))
-        return fail(Errc::disabled, "the purged tasks do not fit beside the {} that can wait one by one; select fewer",
-                    waiting_tasks_max(state_));
+      if (!check_room_for_tasks(state_, job.request->user_id, 1))
+        return fail(Errc::disabled, "too many array tasks wait with a record of their own; select fewer");
       // With its old ID, the attempts and accounting show one job.
       if (job.id.v == 0 || state_.first_of_array(job.id)) job.id = new_job_id(state_);
       if (job.id.v == 0) return fail(Errc::disabled, "all job IDs are in use");

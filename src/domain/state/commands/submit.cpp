@@ -54,8 +54,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {}, std::
     if (!own) return {.code = own.error().code, .text = own.error().text};
     record = std::move(*own);
   }
-  const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
-  if (auto room = check_room_for_job(state, tasks, command.dependencies); !room)
+  if (auto room = check_room_for_job(state, command); !room)
     return {.code = room.error().code, .text = room.error().text};
   if (const Errc code = still_valid(state, command); code != Errc::success) return {.code = code};
   auto dependencies = command.dependencies;
@@ -68,6 +67,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {}, std::
   if (auto able = check_expansion(state, dependencies, command.partitions, charged_to->qos); !able)
     return {.code = able.error().code, .text = able.error().text};
   std::uint32_t time_limit = command.time_limit;
+  const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
   const model::BurstBuffer* buffer = command.buffer ? &*command.buffer : nullptr;
   if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, buffer, time_limit);
       !within && !is_check)

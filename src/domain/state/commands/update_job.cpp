@@ -19,7 +19,6 @@
 #include "state/cluster/federation.hpp"
 #include "state/jobs/priority.hpp"
 #include "state/jobs/licenses.hpp"
-#include "state/jobs/queue_room.hpp"
 #include "state/reservations/reservations.hpp"
 #include "state/jobs/resize.hpp"
 #include "state/jobs/checkpoints.hpp"
@@ -440,7 +439,6 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     if (state.follows(Rule::checks_updates_as_submissions) && !is_copy && !check_targets_known(state, *request, dependencies))
       return Errc::dependency;
     if (const Errc code = shared.circles.of(state, self, dependencies); code != Errc::success) return code;
-    if (!check_room_for_dependencies(state, job, dependencies)) return Errc::invalid_array;
     if (auto able = check_expansion(state, dependencies, job.partition, job.qos); !able) return able.error().code;
     const bool is_unchanged =
         state.follows(Rule::eligible_after_dependencies) && job.dependencies.empty() && dependencies.empty();

@@ -30,9 +30,30 @@ bool is_counted(const model::Job* job) {
 
 TaskRecords task_records_of(const model::Job* job) {
   if (!job || !job->array) return {};
-  const bool waits = job->state.pending();
-  if (is_counted(job)) return {.all = 1, .finished = job->state.finished() ? 1U : 0U, .waiting = waits ? 1U : 0U};
-  return {.waiting = waits && has_corresponding_tasks(job->dependencies) ? job->pending_count() - 1 : 0};
+  TaskRecords records;
+  const bool is_own = job->array->array_job == job->id;
+  records.all = is_own ? 0 : 1;
+  records.finished = !is_own && job->state.finished() ? 1 : 0;
+  if (!job->state.pending()) return records;
+  records.unstarted = job->pending_count() - 1;
+  records.waiting = records.all + (has_corresponding_tasks(job->dependencies) ? records.unstarted : 0);
+  return records;
+}
+
+void count_task_records(ClusterState& state, const model::Job* old, const model::Job* job) {
+  const TaskRecords removed = task_records_of(old), added = task_records_of(job);
+  for (const auto kind : {&TaskRecords::all, &TaskRecords::finished, &TaskRecords::waiting, &TaskRecords::unstarted})
+    state.task_records.*kind += added.*kind - removed.*kind;
+  if (added.waiting == removed.waiting && added.unstarted == removed.unstarted) return;
+  const std::uint32_t uid = (job ? job : old)->request->user_id;
+  const TaskRecords* known = state.task_records_by_user.find(uid);
+  TaskRecords own = known ? *known : TaskRecords();
+  for (const auto kind : {&TaskRecords::waiting, &TaskRecords::unstarted}) own.*kind += added.*kind - removed.*kind;
+  if (own == TaskRecords()) {
+    state.task_records_by_user.erase(uid);
+  } else {
+    state.task_records_by_user.set(uid, std::make_shared<const TaskRecords>(own));
+  }
 }
 
 }  // namespace
@@ -68,10 +89,7 @@ Progress progress_of_task(const ClusterState& state, JobId array, std::uint32_t 
 }
 
 void count_in_array(ClusterState& state, const model::Job* old, const model::Job* job) {
-  const TaskRecords removed = task_records_of(old), added = task_records_of(job);
-  state.task_records.all += added.all - removed.all;
-  state.task_records.finished += added.finished - removed.finished;
-  state.task_records.waiting += added.waiting - removed.waiting;
+  count_task_records(state, old, job);
   const bool was = is_counted(old), is = is_counted(job);
   if (was == is && (!is || progress_of(*old) == progress_of(*job))) return;
   const JobId array = (is ? job : old)->array->array_job;

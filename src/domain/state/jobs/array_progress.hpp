@@ -16,10 +16,11 @@ struct ArrayCounts {
   std::int32_t records = 0, pending = 0, ended = 0, finished = 0, good = 0, staged_out = 0;
 };
 
-/// The same records, of all arrays.
+/// Of several arrays: their records other than their own.
 struct TaskRecords {
   std::uint64_t all = 0, finished = 0;
-  std::uint64_t waiting = 0;  ///< includes the tasks that an aftercorr dependency will give a record
+  std::uint64_t waiting = 0;    ///< includes the tasks that an aftercorr dependency will give a record
+  std::uint64_t unstarted = 0;  ///< pending tasks without a record
   bool operator==(const TaskRecords&) const = default;
 };
 

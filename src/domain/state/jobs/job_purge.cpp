@@ -114,13 +114,14 @@ void purge_surplus_tasks(ClusterState& state) {
   if (!has_surplus_tasks(state)) return;
   // A tenth more goes, so that the walk past the other finished jobs is paid for by the tasks that it purges.
   const std::uint64_t kept = state.settings.max_job_count - (state.settings.max_job_count / 10);
-  const std::uint64_t share = kept / state.array_counts.size();
+  const std::uint64_t share = kept / std::max<std::size_t>(state.array_counts.size(), 1);
   PersistentMap(state.finished).for_each([&](std::uint64_t order, const auto& finished) {
     const auto job = state.jobs.get(finished->job.v);
-    if (!job || !job->array || job->array->task == kNoVal32 || job->array->array_job == job->id) return true;
+    if (!job || !job->array || job->array->array_job == job->id) return true;
     if (!job->state.finished() || !job->staged_out() || job->end_time > finished->end_time) return true;
-    if (std::cmp_less_equal(state.array_counts.find(job->array->array_job.v)->finished, share)) return true;
     const JobId array = job->array->array_job;
+    const bool is_one_task = job->array->task != kNoVal32;
+    if (is_one_task && std::cmp_less_equal(state.array_counts.find(array.v)->finished, share)) return true;
     forget(state, *job);
     // The array's own record may have stayed for this task, and is looked at when the entry is old.
     if (state.array_counts.find(array.v) || state.settings.min_job_age_s == 0) {

@@ -14,8 +14,9 @@ class QueueRoom : public testing::Test {
  protected:
   QueueRoom() { w.state.settings.max_job_count = 10; }
 
-  Reply submit_array(const std::string& tasks, const std::string& dependency = "") {
+  Reply submit_array(const std::string& tasks, const std::string& dependency = "", std::uint32_t uid = 1000) {
     SubmitJob submit = w.job();
+    submit.request.user_id = uid;
     submit.array.emplace().pending = *model::TaskSet::parse(tasks, 4'000'000);
     if (!dependency.empty()) submit.dependencies = *model::parse_dependencies(dependency);
     return w.run(std::move(submit));
@@ -41,7 +42,7 @@ TEST_F(QueueRoom, an_array_counts_once_whatever_its_tasks_do) {
   run_tasks(array, 1, 30);
   w.start(array, 0, 1, 31);
   ASSERT_EQ(hold(array, "100-119").code, Errc::success);
-  EXPECT_EQ(w.state.task_records, (TaskRecords{.all = 51, .finished = 30, .waiting = 20}));
+  EXPECT_EQ(w.state.task_records, (TaskRecords{.all = 51, .finished = 30, .waiting = 20, .unstarted = 999'948}));
   EXPECT_EQ(load(save(w.state))->task_records, w.state.task_records);
   for (int count = 2; count <= 10; ++count) EXPECT_EQ(w.run(w.job()).code, Errc::success) << count;
   EXPECT_TRUE(is_queue_full(w.state));
@@ -100,6 +101,31 @@ TEST_F(QueueRoom, all_arrays_together_have_a_bound) {
   EXPECT_EQ(reply.code, kFull);
   EXPECT_TRUE(reply.text.contains("at most 100000000 tasks")) << reply.text;
   EXPECT_EQ(w.run(w.job()).code, Errc::success);
+  EXPECT_EQ(submit_array("1-4000000", "", 1001).code, Errc::success) << "another user has a share";
+  w.cancel({{.job = JobId{1}, .whole_array = true}, {.job = JobId{2}, .whole_array = true}});
+  EXPECT_EQ(submit_array("1-4000000").code, Errc::success);
+}
+
+TEST_F(QueueRoom, cancelled_ranges_are_no_jobs_and_are_purged_early) {
+  const JobId array = submit_array("1-1000000").job;
+  for (int range = 1; range <= 20; ++range)
+    w.cancel({{.job = array, .tasks = *model::TaskSet::parse(fmt::format("{0}0000-{0}4999", range), 4'000'000)}});
+  EXPECT_FALSE(is_queue_full(w.state));
+  w.run(Tick{});
+  EXPECT_EQ(w.state.jobs.size(), 10U);
+  EXPECT_EQ(result_of_task(w.state, array, 10'000), TaskResult::cancelled_in_bulk);
+}
+
+TEST_F(QueueRoom, each_array_keeps_some_failures_when_others_have_taken_the_room) {
+  const JobId array = submit_array("1-1000").job;
+  w.state.failed_tasks_kept = 100'000;
+  for (std::uint32_t task = 1; task <= 30; ++task) {
+    w.start(array, 0, 1, task);
+    w.finish(w.state.array_task(array, task)->id, (task == 4 ? 9U : 2U) << 8);
+  }
+  w.run(Tick{});
+  EXPECT_EQ(load(save(w.state))->failed_tasks_kept, 10U);
+  EXPECT_EQ(worst_failed_task(w.state, array)->job.array->task, 4U);
 }
 
 TEST_F(QueueRoom, aftercorr_reserves_a_record_for_each_task) {
@@ -110,13 +136,12 @@ TEST_F(QueueRoom, aftercorr_reserves_a_record_for_each_task) {
   run_tasks(first, 2, 6);
   EXPECT_EQ(w.state.task_records.waiting, 59'999U) << "the same, although five have a record now";
   EXPECT_EQ(submit_array("1-60000", dependency).code, kFull);
-
-  UpdateJobs update{.targets = {{.job = submit_array("1-60000").job, .whole_array = true}}};
-  update.dependency_text = dependency;
-  update.dependencies = *model::parse_dependencies(dependency);
-  EXPECT_EQ(w.run(update).code, Errc::invalid_array);
+  EXPECT_EQ(submit_array("1-40000", dependency).code, Errc::success);
+  EXPECT_EQ(submit_array("1-5", dependency).code, kFull);
+  EXPECT_EQ(submit_array("1-10001", dependency, 1001).code, kFull);
+  EXPECT_EQ(submit_array("1-10000", dependency, 1001).code, Errc::success) << "another user has a share";
   w.cancel({{.job = second, .whole_array = true}});
-  EXPECT_EQ(w.run(update).code, Errc::success);
+  EXPECT_EQ(submit_array("1-5", dependency).code, Errc::success);
 }
 
 TEST_F(QueueRoom, an_array_is_held_when_its_requeued_tasks_reach_the_bound) {

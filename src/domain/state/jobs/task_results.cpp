@@ -33,10 +33,22 @@ void add_results(ClusterState& state, std::uint64_t key, std::uint64_t tasks) {
   state.task_results.set(key, std::make_shared<const TaskResults>(TaskResults{key, tasks}));
 }
 
+void erase_entry(ClusterState& state, std::uint64_t key) {
+  if (const TaskResults* entry = state.task_results.find(key); entry && entry->failed) --state.failed_tasks_kept;
+  state.task_results.erase(key);
+}
+
+/// `visit(const FailedTask&)` returns whether to go on.
+void for_failed_tasks(const ClusterState& state, JobId array, const auto& visit) {
+  state.task_results.for_each_from(failed_task_key(array, 0), [&](std::uint64_t key, const auto& entry) {
+    return key >> 32 == array.v && visit(*entry->failed);
+  });
+}
+
 void erase_results(ClusterState& state, JobId array) {
   PersistentMap(state.task_results)
       .for_each_from(results_key(array, TaskResult::succeeded, 0), [&](std::uint64_t key, const auto&) {
-        if (key >> 32 == array.v) state.task_results.erase(key);
+        if (key >> 32 == array.v) erase_entry(state, key);
         return key >> 32 == array.v;
       });
 }
@@ -105,11 +117,14 @@ void note_failure_of_unknown_task(ClusterState& state, JobId array) {
 }
 
 void keep_failed_task(ClusterState& state, JobId array, FailedTask task) {
-  constexpr std::size_t kEntriesMax = 100'000;
-  if (state.task_results.size() >= kEntriesMax) return;
+  constexpr std::size_t kOfAllArrays = 100'000, kOfEachArray = 10;
+  std::size_t own = 0;
+  for_failed_tasks(state, array, [&](const FailedTask&) { return ++own < kOfEachArray; });
+  if (state.failed_tasks_kept >= kOfAllArrays && own == kOfEachArray) return;
   TaskResults entry{.key = failed_task_key(array, task.job.array->task)};
   entry.failed = std::move(task);
   const std::uint64_t key = entry.key;
+  if (!state.task_results.find(key)) ++state.failed_tasks_kept;
   state.task_results.set(key, std::make_shared<const TaskResults>(std::move(entry)));
 }
 
@@ -120,12 +135,25 @@ void forget_result(ClusterState& state, JobId array, std::uint32_t task) {
   const std::uint64_t others = state.task_results.find(key)->tasks & ~task_bit(task);
   state.task_results.erase(key);
   if (others != 0) add_results(state, key, others);
-  state.task_results.erase(failed_task_key(array, task));
+  erase_entry(state, failed_task_key(array, task));
 }
 
 const FailedTask* failed_task(const ClusterState& state, JobId array, std::uint32_t task) {
   const TaskResults* entry = state.task_results.find(failed_task_key(array, task));
   return entry && entry->failed ? &*entry->failed : nullptr;
+}
+
+const FailedTask* worst_failed_task(const ClusterState& state, JobId array) {
+  const FailedTask* worst = nullptr;
+  for_failed_tasks(state, array, [&](const FailedTask& task) {
+    if (!worst || client_exit_code(task.job) > client_exit_code(worst->job)) worst = &task;
+    return true;
+  });
+  return worst;
+}
+
+std::uint32_t client_exit_code(const model::Job& job) {
+  return (job.exit_code & 0x7f) != 0 ? 1 : job.exit_code >> 8 & 0xff;
 }
 
 std::vector<std::uint32_t> tasks_with_result(const ClusterState& state, JobId array, TaskResult result) {

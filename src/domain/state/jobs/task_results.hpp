@@ -47,13 +47,17 @@ void note_finished(ClusterState& state, const model::Job& job);
 void note_failure_of_unknown_task(ClusterState& state, JobId array);
 /// For tasks that an earlier array has run.
 void note_results(ClusterState& state, JobId array, const model::TaskSet& tasks, TaskResult result);
-/// The task must have the result `failed`. Nothing is kept while the results of all arrays have 100,000 entries.
+/// The task must have the result `failed`. Once 100,000 of all arrays are kept, an array gets at most ten.
 void keep_failed_task(ClusterState& state, JobId array, FailedTask task);
 /// The task gets a record again.
 void forget_result(ClusterState& state, JobId array, std::uint32_t task);
 
 /// Null if only the task's result is known, or nothing.
 const FailedTask* failed_task(const ClusterState& state, JobId array, std::uint32_t task);
+/// Of those that are kept, the one with the highest client_exit_code(); null if there is none.
+const FailedTask* worst_failed_task(const ClusterState& state, JobId array);
+/// What `sbatch --wait` makes of the job's status. Source: slurm 26.05 src/sbatch/sbatch.c _job_wait().
+std::uint32_t client_exit_code(const model::Job& job);
 /// In ascending order.
 std::vector<std::uint32_t> tasks_with_result(const ClusterState& state, JobId array, TaskResult result);
 std::optional<TaskResult> result_of_task(const ClusterState& state, JobId array, std::uint32_t task);
