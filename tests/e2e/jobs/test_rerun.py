@@ -251,6 +251,15 @@ class PurgedJobs(unittest.TestCase):
         wait_purged(self.c, job)
         return str(json.loads(flurm(self.c, "rerun", job, "--json", *options, user=USER, cwd="/"))["job_id"])
 
+    def test_a_cancelled_array_keeps_its_throttle(self):
+        c = self.c
+        array = c.submit("-a1-4%2", "--mem=1", script="sleep 600", user=USER)
+        wait_for(lambda: len(c.squeue("%i", "-tR", "-j", array)) == 2, 60, "two tasks")
+        c.run("scancel", array)
+        again = self.submit_again(array, "--cause=cancelled", "--yes")
+        self.addCleanup(c.run, "scancel", again)
+        self.assertIn("ArrayTaskThrottle=2", c.run("scontrol", "show", "job", again))
+
     def test_a_job_is_submitted_again_and_no_shell_reads_its_command(self):
         c = self.c
         path = pathlib.Path(c.work, "job.sh")

@@ -91,7 +91,9 @@ std::optional<Job> hidden_failure(const state::ClusterState& state, JobId array)
     return state::client_exit_code(*job) >= state::client_exit_code(worst->job);
   };
   if (std::ranges::any_of(state.with_array(array), is_as_bad)) return std::nullopt;
-  return state::purged_task(state, array, worst->job.array->task);
+  std::optional<Job> task = state::purged_task(state, array, worst->job.array->task);
+  if (task) task->allocation.reset();  // it does not identify its nodes any more
+  return task;
 }
 
 /// `whole_array`: the list is that of this array.
