@@ -34,6 +34,7 @@ TEST_F(CommandPartsTest, a_command_for_few_records_stays_whole) {
 }
 
 TEST_F(CommandPartsTest, a_change_may_not_give_too_many_tasks_a_record) {
+  w.state.settings.max_array_size = 1'000'001;
   w.submit_array("1-1000000");
   const auto has_room = [&](const char* jobs) {
     return check_room_for_change(w.state, shorten(*job_targets(w.state, jobs))).has_value();
