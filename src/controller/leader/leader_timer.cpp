@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "acct/claim.hpp"
+#include "budget/ledger.hpp"
+#include "budget/terms.hpp"
 #include "io/clock.hpp"
 #include "io/clock_anchor.hpp"
 #include "io/worker.hpp"
