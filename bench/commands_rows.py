@@ -42,7 +42,7 @@ scontrol show licenses
 scontrol write batch_script {pending} -
 scontrol hold {pending}
 scontrol release {pending}
-scontrol update job={pending} timelimit=100
+scontrol update job={pending} timelimit=2000
 scontrol top {pending}
 scontrol suspend {running}
 scontrol resume {running}
