@@ -40,8 +40,7 @@ Result<void> check_room_for_job(const ClusterState& state, const SubmitJob& job)
   constexpr Errc kFull = Errc::error_on_desc_to_record_copy;
   const auto full = [] { return fail(Error{kFull, ""}); };  // a text would be shown to the user
   const std::uint64_t job_max = state.settings.max_job_count, tasks = job.array ? job.array->pending.count() : 1;
-  if (!state.follows(Rule::counts_arrays_once))
-    return jobs_counted(state) + tasks > job_max ? full() : Result<void>();
+  if (!state.follows(Rule::counts_arrays_once)) return jobs_counted(state) + tasks > job_max ? full() : Result<void>();
   if (is_queue_full(state)) return full();
   if (tasks == 1) return {};
   const std::uint32_t uid = job.request.user_id;
