@@ -31,8 +31,11 @@ Channel::Channel(io::Loop& loop, std::shared_ptr<io::Stream> stream, ChannelOpti
       heard_at_ms_(io::monotonic_ms()) {}
 
 void Channel::beat() {
+  // After a retransmission, TCP sends one segment for each round trip, so a slow link is silent for that long.
+  constexpr std::uint64_t kRoundTrips = 2, kRoundTripMaxMs = 1000;
+  const std::uint64_t slack_ms = kRoundTrips * std::min(*options_.round_trip_us / 1000, kRoundTripMaxMs);
   // Beats are counted, not time: while this process stood still the other side's words waited in the socket.
-  if (++quiet_beats_ * options_.ping_ms > options_.silence_ms)
+  if (++quiet_beats_ * options_.ping_ms > options_.silence_ms + slack_ms)
     return close({Errc::closed, fmt::format("nothing received for {} ms", io::monotonic_ms() - heard_at_ms_)});
   if (!options_.calls) return;
   ping_sent_at_us_ = io::monotonic_us();
@@ -78,7 +81,7 @@ Result<void> Channel::take(const Frame& frame) {
       break;
     case FrameType::pong:
       // On a slow link, later pings have been sent meanwhile.
-      if (frame.call <= ping_sent_at_us_) round_trip_us_ = io::monotonic_us() - frame.call;
+      if (frame.call <= ping_sent_at_us_) *options_.round_trip_us = io::monotonic_us() - frame.call;
       break;
     case FrameType::request:
       if (!answer_) return fail(Errc::corrupt, "unexpected request on an outgoing connection");

@@ -21,6 +21,8 @@ struct ChannelOptions {
   bool calls = false;  ///< this side makes the calls and pings; the other answers
   std::string version;
   std::uint64_t ping_ms = 200, silence_ms = 1000;
+  /// Of the last ping to this peer. The side that calls sets it, and all channels to the peer share it.
+  std::shared_ptr<std::uint64_t> round_trip_us = std::make_shared<std::uint64_t>();
 };
 
 /// Loop thread only; always in a shared_ptr. After close() it only fails what is asked of it.
@@ -41,7 +43,6 @@ class Channel : public std::enable_shared_from_this<Channel> {
   /// The other side's; empty until its greeting came.
   const std::string& version() const { return version_; }
   std::uint64_t heard_at_ms() const { return heard_at_ms_; }
-  std::uint64_t round_trip_us() const { return round_trip_us_; }
   /// Called when version() became known.
   void on_greeting(std::function<void()> fn) { greeted_ = std::move(fn); }
 
@@ -72,7 +73,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
 
   io::Timer timer_;
   unsigned quiet_beats_ = 0;
-  std::uint64_t heard_at_ms_, ping_sent_at_us_ = 0, round_trip_us_ = 0;
+  std::uint64_t heard_at_ms_, ping_sent_at_us_ = 0;
   std::string version_;
   std::function<void()> greeted_;
   Error why_{Errc::closed, "closed"};

@@ -121,7 +121,8 @@ class LinkImpl final : public Link {
     bool look_up_again = false;
     std::shared_ptr<Channel> out, in;
     std::string version, error = "not connected yet";
-    std::uint64_t heard_at_ms = 0, round_trip_us = 0;  // of connections that are gone
+    std::uint64_t heard_at_ms = 0;  // of connections that are gone
+    std::shared_ptr<std::uint64_t> round_trip_us = std::make_shared<std::uint64_t>();
     std::uint64_t down_until_ms = 0;
     io::Event retry_soon;
     bool gone = false;  // no member any more
@@ -151,9 +152,12 @@ class LinkImpl final : public Link {
   void add(const Member& member);
   void leave(Other& other, const Error& why);
   Result<void> listen(std::uint16_t port);
-  ChannelOptions channel_options(bool calls) const {
-    return {
+  /// `other`: null for a guest.
+  ChannelOptions channel_options(bool calls, const Other* other) const {
+    ChannelOptions options{
         .calls = calls, .version = options_.version, .ping_ms = options_.ping_ms, .silence_ms = options_.silence_ms};
+    if (other) options.round_trip_us = other->round_trip_us;
+    return options;
   }
   io::Task<Result<replog::LogStream>> connect(OtherPtr other, Purpose purpose);
   io::Task<> keep_connected(OtherPtr other);
@@ -360,7 +364,7 @@ io::Task<> LinkImpl::keep_connected(OtherPtr other) {
     if (stream) {
       const std::uint64_t since = io::monotonic_ms();
       const auto channel = std::make_shared<Channel>(loop_, std::make_shared<io::Stream>(std::move(stream->stream)),
-                                                     channel_options(true), nullptr);
+                                                     channel_options(true, other.get()), nullptr);
       other->out = channel;
       other->down_until_ms = 0;
       channel->on_greeting([this, other, &logged, raw = channel.get()] {
@@ -374,7 +378,6 @@ io::Task<> LinkImpl::keep_connected(OtherPtr other) {
       const Error ended = co_await run;
       other->out.reset();
       other->heard_at_ms = channel->heard_at_ms();
-      other->round_trip_us = channel->round_trip_us();
       other->error = ended.text;
       if (other->gone) break;
       if (io::monotonic_ms() - since > kRetryMaxMs) retry_ms = kRetryMinMs;
@@ -536,7 +539,7 @@ io::Task<> LinkImpl::serve(StreamPtr wire) {
 io::Task<> LinkImpl::serve_calls(OtherPtr other, std::shared_ptr<io::Stream> stream) {
   if (other->in) other->in->close({Errc::closed, "the peer reconnected"});
   const auto channel =
-      std::make_shared<Channel>(loop_, stream, channel_options(false),
+      std::make_shared<Channel>(loop_, stream, channel_options(false, other.get()),
                                 [handlers = handlers_, from = other->member.id](std::uint8_t kind, std::string body) {
                                   return answer(handlers, from, kind, std::move(body));
                                 });
@@ -556,7 +559,7 @@ io::Task<> LinkImpl::serve_guest(std::uint64_t from, std::shared_ptr<io::Stream>
     guests_.front().channel->close({Errc::closed, "too many connections from non-members"});
   log(Level::verbose, "cluster.guest", {{"peer", stream->peer()}, {"member", from}});
   const auto channel = std::make_shared<Channel>(
-      loop_, stream, channel_options(false),
+      loop_, stream, channel_options(false, nullptr),
       [handlers = handlers_, from](std::uint8_t kind, std::string body) -> io::Task<Result<std::string>> {
         if (!handlers->for_guests.contains(kind)) return refuse_guest(from);
         return answer(handlers, from, kind, std::move(body));
@@ -609,7 +612,7 @@ std::vector<Peer> LinkImpl::peers() const {
                    .connected = connected,
                    .version = other->version,
                    .heard_ms_ago = heard ? now - heard : ~std::uint64_t{0},
-                   .round_trip_us = other->out ? other->out->round_trip_us() : other->round_trip_us,
+                   .round_trip_us = *other->round_trip_us,
                    .error = connected ? "" : other->error,
                    .refuses = !other->out && !other->in && now < other->down_until_ms});
   }

@@ -700,6 +700,27 @@ TEST_F(LinkTest, oversized_and_senseless_frames_end_the_connection) {
   }
 }
 
+// The limit is counted in beats, and so is this test's wait.
+TEST_F(LinkTest, a_slow_link_may_be_silent_for_two_round_trips_more) {
+  const auto members = local_members(1);
+  std::vector<io::Stream> held;
+  auto listener =
+      io::Listener::tcp(loop_, "127.0.0.1", members[0].port, [&](io::Stream each) { held.push_back(std::move(each)); });
+  ASSERT_TRUE(listener);
+  for (const bool calls : {true, false}) {
+    const ChannelOptions near{.calls = calls, .version = "test", .ping_ms = 10, .silence_ms = 20};
+    ChannelOptions far = near;
+    far.round_trip_us = std::make_shared<std::uint64_t>(200'000);
+    const auto quick = std::make_shared<Channel>(loop_, dial(members[0].port), near, nullptr);
+    const auto slow = std::make_shared<Channel>(loop_, dial(members[0].port), far, nullptr);
+    Error ended;
+    io::spawn(keep(slow->run(), ended));
+    EXPECT_TRUE(result_of(loop_, quick->run()).text.starts_with("nothing received"));
+    EXPECT_TRUE(slow->is_open());
+    ASSERT_TRUE(wait_for(loop_, [&] { return ended.text.starts_with("nothing received"); }));
+  }
+}
+
 // A peer that stands still (a stopped process, a pulled cable) is noticed, and calls to it end.
 TEST_F(LinkTest, silence_ends_the_connection) {
   const auto members = local_members(2);

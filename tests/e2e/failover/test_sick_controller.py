@@ -100,10 +100,10 @@ class FirstHost(SiteTest):
 
     def test_a_follower_behind_a_slow_link_keeps_serving(self):
         self.lead("ctl2")
-        before = hosts["ctl1"].log().count("ctld.withdrawn")
+        before = len(hosts["ctl1"].log())
         with delayed(hosts["ctl1"], 300), concurrent.futures.ThreadPoolExecutor(4) as clients:
             jobs = set(clients.map(lambda _: self.submit("-H"), range(24)))
-            self.assertEqual(hosts["ctl1"].log().count("ctld.withdrawn"), before)
+            self.assertNotIn("ctld.withdrawn", hosts["ctl1"].log()[before:])
         self.assertEqual(set(self.run_client("squeue", "-h", "-o%i").split()), jobs)
 
     def test_follower_with_a_full_disk(self):

@@ -150,14 +150,17 @@ def delayed(host, ms):
     until(lambda: os.path.exists(f"{RUN.dir}/{name}/ctl"), 20)
     line.append(
         subprocess.Popen(["wirefilter", "-v", f"{RUN.dir}/{name}:tap://{name}b", "-d", f"{ms}+{ms // 4}"], **quiet))
-    time.sleep(1)
-    sh(f"ip link set v-{host.name} master {name}")
-    yield
-    sh(f"ip link set v-{host.name} master br0")
-    for each in line:
-        each.kill()
-        each.wait()
-    sh(f"ip link del {name}a; ip link del {name}b; ip link del {name}")
+    try:
+        # The kernel can take a second to notice that a tap was opened. Until then the bridge drops its packets.
+        assert until(lambda: all("forwarding" in sh(f"bridge link show dev {name}{end}") for end in "ab"), 20)
+        sh(f"ip link set v-{host.name} master {name}")
+        yield
+    finally:
+        sh(f"ip link set v-{host.name} master br0")
+        for each in line:
+            with each:
+                each.kill()
+        sh(f"ip link del {name}a; ip link del {name}b; ip link del {name}")
 
 
 @fault("net")
