@@ -3,6 +3,7 @@
 #include "base/hostlist.hpp"
 #include "io/await.hpp"
 #include "model/bounds.hpp"
+#include "conf/plugin_files.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/submit/submission.hpp"
 #include "translate/allocation.hpp"
@@ -68,6 +69,9 @@ io::Task<Result<state::SubmitHetJob>> checked(Controller& c, const Call& call, s
   leave_named_nodes(components, *named);
   const bool lends_environment =
       model::bytes_for_exec(components[0].environment) <= model::share_of_text(components.size());
+  // Only the directives of burst buffers concern a later component.
+  std::optional<std::string> lent_script = components[0].script;
+  if (lent_script && !conf::has_burst_buffers(*c.config)) lent_script->clear();
   state::SubmitHetJob command;
   for (std::size_t i = 0; i < components.size(); ++i) {
     wire::JobDesc desc = components[i];  // what it borrows is gone when it has been checked
@@ -76,7 +80,7 @@ io::Task<Result<state::SubmitHetJob>> checked(Controller& c, const Call& call, s
     if (i != 0) {  // one mail is enough, and one script
       desc.mail_type = 0;
       desc.mail_user.reset();
-      desc.script = components[0].script;
+      desc.script = lent_script;
       if (desc.environment.empty() && lends_environment) desc.environment = components[0].environment;
     }
     auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, std::move(desc), kind,

@@ -102,6 +102,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   if (auto given = check_work_dir(from, desc); !given) co_return Checked{fail(given.error()), std::move(words)};
   auto buffer = buffer_of(c, desc, owner.name, het_offset);
   if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
+  if (het_offset != kNoVal32 && het_offset != 0 && desc.script && !*buffer) desc.script->clear();  // it was lent
   auto snapshot = c.replica.snapshot();
   const Submitter submitter{.owner = owner, .is_slurm_user = actor.may(Action::act_for_user), .version = from.version};
   if (auto set = apply_default_qos_list(*snapshot, c.default_qos_list, submitter, desc); !set)
