@@ -64,6 +64,7 @@ class FairGate {
     if (--share->second.entered == 0) shares_.erase(share);
   }
 
+  bool is_idle() const { return shares_.empty(); }
   /// How many of the user's have entered or wait to.
   std::size_t count(std::uint32_t uid) const {
     const auto share = shares_.find(uid);

@@ -57,21 +57,22 @@ io::Task<> EffectTask::rest(std::uint64_t ms) {
   co_await services_.pauses.rest(ms);
 }
 
-io::Task<> EffectTask::repeat(io::FairGate& gate, std::function<io::Task<Next>(unsigned)> attempt_once) {
+io::Task<> EffectTask::repeat(OrderGate& gate, model::NodeId node, std::function<io::Task<Next>(unsigned)> attempt_once) {
   const std::uint32_t user = user_of(*snapshot(), effect_.job);
   for (unsigned attempt = 0; leads(); ++attempt) {
-    co_await gate.enter(user);
+    co_await gate.enter(user, node);
     Next next = kDone;
     bool has_place = true;
     if (leads()) {
       // Orders to a dead rack must not keep the user's other orders waiting for their timeout.
       io::Timer overdue(context_.loop, [&] {
-        if (!delivery_.has_backlog() && std::exchange(has_place, false)) gate.leave(user);
+        if (!delivery_.has_backlog() && std::exchange(has_place, false)) gate.leave_cluster(user);
       });
       overdue.start(PatientGate::kOverdueMs, PatientGate::kOverdueMs);
       next = co_await attempt_once(attempt);
     }
-    if (has_place) gate.leave(user);
+    if (has_place) gate.leave_cluster(user);
+    gate.leave_node(user, node);
     if (next.is_done) co_return;
     auto pause = next.delay_ms != 0 ? rest(next.delay_ms) : back_off(attempt);
     co_await pause;

@@ -7,6 +7,7 @@
 #include "exec/spawn.hpp"
 #include "io/gate.hpp"
 #include "leader/delivery.hpp"
+#include "leader/effects/order_gate.hpp"
 #include "leader/pauses.hpp"
 #include "leader/scheduler.hpp"
 
@@ -14,14 +15,12 @@ namespace flurm::ctld {
 
 /// What the tasks share. State that belongs to one kind of effect is declared with that kind.
 struct EffectServices {
-  static constexpr io::FairGate::Widths kRequestsAtOnce{.each_user = 256, .all = 1024};
-
   ControllerContext& context;
   Delivery& delivery;
   Scheduler& scheduler;
   /// Requests wait here before they are built, and not in Delivery, where they would delay all others. Terminations and
   /// signals have a gate of their own, so that they overtake their user's launches.
-  io::FairGate launch_gate{context.loop, kRequestsAtOnce}, end_gate{context.loop, kRequestsAtOnce};
+  OrderGate launch_gate{context.loop}, end_gate{context.loop};
   /// The credentials of clients wait for the same workers as the launches of thousands of jobs that start at once.
   io::FairGate worker_gate{context.loop, {.each_user = 64, .all = 128}};
   Pauses pauses{context.loop};
@@ -70,8 +69,8 @@ class EffectTask : public std::enable_shared_from_this<EffectTask> {
   io::Task<> rest(std::uint64_t ms);
   io::Task<> back_off(unsigned attempt) { return rest(std::min(250U << std::min(attempt, 5U), 5000U)); }
   /// Makes attempts, numbered from 0, until one is done or the leadership is lost. Each waits at `gate` for the turn of
-  /// the job's user.
-  io::Task<> repeat(io::FairGate& gate, std::function<io::Task<Next>(unsigned)> attempt_once);
+  /// the job's user on `node`.
+  io::Task<> repeat(OrderGate& gate, model::NodeId node, std::function<io::Task<Next>(unsigned)> attempt_once);
   static io::Task<> wait_for_all(std::vector<io::Event> events, io::Deadline deadline = io::Deadline::never());
   /// Waits while the job's batch launch is in progress. Before it, the node does not know the job.
   io::Task<> wait_for_launch();

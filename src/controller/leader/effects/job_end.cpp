@@ -68,7 +68,7 @@ io::Task<> JobEnd::end_on(model::NodeId node) {
     std::ignore = co_await last_signal->wait(deadline);
   }
   Rejections rejections(*this, context_, delivery_);
-  auto ending = repeat(services_.end_gate, [&](unsigned attempt) { return end_once(node, attempt, rejections); });
+  auto ending = repeat(services_.end_gate, node, [&](unsigned attempt) { return end_once(node, attempt, rejections); });
   co_await ending;
 }
 

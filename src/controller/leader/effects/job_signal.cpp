@@ -139,7 +139,8 @@ io::Task<> JobSignal::signal_on(model::NodeId node) {
     co_await wait_for_launch();
   }
   co_await announce_stall(node);
-  auto signalling = repeat(services_.end_gate, [&](unsigned attempt) { return signal_once(node, attempt, deadline); });
+  auto signalling =
+      repeat(services_.end_gate, node, [&](unsigned attempt) { return signal_once(node, attempt, deadline); });
   co_await signalling;
   if (latest_[{effect_.job, node}] == own) latest_.erase({effect_.job, node});
   own->set({});

@@ -7,7 +7,8 @@
 namespace flurm::ctld {
 
 io::Task<> NodeRelease::run() {
-  auto releasing = repeat(services_.end_gate, [this](unsigned attempt) { return release_once(attempt); });
+  const model::NodeId node = effect_.as<state::effect::LeaveNode>().node;
+  auto releasing = repeat(services_.end_gate, node, [this](unsigned attempt) { return release_once(attempt); });
   co_await releasing;
   co_await finish_if_open();
 }

@@ -23,8 +23,8 @@ io::Task<> PrologLaunch::run() {
 io::Task<> PrologLaunch::launch_on(model::NodeId node) {
   unsigned refusals = 0;
   Rejections rejections(*this, context_, delivery_);
-  auto launching =
-      repeat(services_.launch_gate, [&](unsigned attempt) { return launch_once(node, attempt, refusals, rejections); });
+  auto launching = repeat(services_.launch_gate, node,
+                          [&](unsigned attempt) { return launch_once(node, attempt, refusals, rejections); });
   co_await launching;
 }
 

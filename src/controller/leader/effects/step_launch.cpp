@@ -33,7 +33,7 @@ io::Task<> StepLaunch::run() {
   std::vector<io::Event> launches;
   for (std::uint32_t rank = 0; step && rank < step->placement->shares.size() && leads(); ++rank) {
     const auto once = [this, rank](unsigned attempt) { return launch_once(rank, attempt); };
-    auto launching = repeat(services_.launch_gate, once);
+    auto launching = repeat(services_.launch_gate, step->placement->shares[rank].node, once);
     if (rank == 0)
       co_await launching;  // It truncates the output files.
     else
