@@ -1,6 +1,7 @@
 // handlers/accounting/shares.cpp — who has used how much of their share (sshare).
 // Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_get_shares().
 #include <optional>
+#include <unordered_map>
 
 #include "acct/claim.hpp"
 #include "acct/coordinators.hpp"
@@ -17,14 +18,31 @@ bool wanted(const std::optional<std::vector<std::string>>& names, std::string_vi
   return !names || ctld::wanted(*names, name);
 }
 
+/// TRESRunMins in seconds, by association. acct::Policy would also count nodes and QOS, which takes four times as long.
+std::unordered_map<std::uint32_t, acct::TresCounts> seconds_to_run(const state::ClusterState& state) {
+  const acct::Books& books = *state.books;
+  std::unordered_map<std::uint32_t, acct::TresCounts> own, total;
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (!acct::counts_as_running(*job)) return true;
+    const acct::Claimant claim = acct::holder(books, *job, state.settings, state.partition(job->partition));
+    const std::uint64_t seconds =
+        acct::counted_s(claim, acct::remaining_s(*job, state.now), acct::usage_factor(books, claim));
+    acct::TresCounts& sums = own[claim.assoc];
+    for (const auto& [tres, count] : claim.tres) sums[tres] += count * seconds;
+    return true;
+  });
+  for (const auto& [id, sums] : own)
+    for (const acct::Assoc* at = books.assocs().find(id); at; at = books.assocs().find(at->parent_id))
+      for (acct::TresCounts& above = total[at->id]; const auto& [tres, seconds] : sums) above[tres] += seconds;
+  return total;
+}
+
 wire::SharesResponse shares_for(const state::ClusterState& state, const wire::SharesRequest& request,
                                 const policy::Actor& actor) {
   const acct::Books& books = *state.books;
   wire::SharesResponse response;
   for (const auto& [id, tres] : books.tres.rows()) response.tres_names.push_back(tres_name(*tres));
-  acct::Policy policy(state.books, state.assoc_usage, state.qos_usage, false);
-  acct::begin_active(policy, books, state.active, state.settings, state.now,
-                     [&](std::string_view name) { return state.partition(name); });
+  auto to_run = seconds_to_run(state);
   const auto shares = acct::fair_shares(books, state.assoc_usage, state.settings.priority);
 
   for (const acct::Assoc* each : by_name(books)) {
@@ -49,7 +67,7 @@ wire::SharesResponse shares_for(const state::ClusterState& state, const wire::Sh
       told.fs_factor = share->factor;
     }
     const acct::Usage* past = state.assoc_usage.find(assoc.id);
-    const acct::InUse* now = policy.in_use(acct::scope_key(acct::Scope::assoc, assoc.id));
+    const acct::TresCounts& running = to_run[assoc.id];
     if (past) told.usage_raw = static_cast<std::uint64_t>(past->raw);
     const auto amount = [](const auto& amounts, std::uint32_t id, auto missing) {
       const auto at = amounts.find(id);
@@ -57,7 +75,7 @@ wire::SharesResponse shares_for(const state::ClusterState& state, const wire::Sh
     };
     for (const auto& [id, tres] : books.tres.rows()) {
       told.usage_tres_raw.push_back(past ? amount(past->tres, id, 0.0) : 0.0);
-      told.tres_run_secs.push_back(now ? amount(now->tres_run_s, id, std::uint64_t{0}) : 0);
+      told.tres_run_secs.push_back(amount(running, id, std::uint64_t{0}));
       told.tres_grp_mins.push_back(amount(assoc.limits.grp_tres_mins, id, kInfinite64));
     }
   }

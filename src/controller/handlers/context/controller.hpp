@@ -16,6 +16,7 @@
 #include "handlers/context/recent_step_kills.hpp"
 #include "handlers/context/sackd_hosts.hpp"
 #include "handlers/context/sluids.hpp"
+#include "handlers/context/spare_planner.hpp"
 #include "handlers/context/step_rounds.hpp"
 #include "handlers/context/submit_throttle.hpp"
 #include "io/gate.hpp"
@@ -69,7 +70,8 @@ struct Controller : ControllerContext {
   RecentStepKills recent_step_kills;
   StepRounds step_rounds{loop, replica};
   sched::Planner admission;                                        ///< whether a submitted job could ever run
-  io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};        ///< each is a plan from nothing
+  io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};        ///< each is a plan of the whole queue
+  SparePlanner forecaster{loop};
   io::FairGate searches{loop, {.each_user = 1, .all = 2}};         ///< of the whole queue, for scancel's filters
   io::FairGate large_changes{loop, {.each_user = 1, .all = 1}};    ///< jobs/command_parts.hpp
   io::FairGate trigger_checks{loop, {.each_user = 1, .all = 16}};  ///< a program's file system may hang

@@ -70,12 +70,14 @@ wire::PriorityFactorsResponse factors_of_jobs(const state::ClusterState& state,
   if (job_ids) std::ranges::sort(*job_ids);
   if (uids) std::ranges::sort(*uids);
   std::vector<wire::PriorityFactorsObject> list;
+  if (!job_ids && !uids) list.reserve(state.pending.size());
+  std::vector<const model::Partition*> own;
   const auto add = [&](const model::Job& job) {
     const TimeS since = rule.flags & model::priority_flag::accrue_always ? job.submit_time : job.eligible_time;
     const std::uint32_t user = job.request->user_id;
     if (job.priority == 0 || !since || since > now || !actor.may(Action::view_job, job)) return;
     if (!wants(job_ids, job.id.v) || !wants(uids, user)) return;
-    std::vector<const model::Partition*> own;
+    own.clear();
     for (const auto& partition : state.partitions)
       if (place_in(job.partition, partition->name) >= 0 &&
           (request.partitions.empty() || place_in(request.partitions, partition->name) >= 0))

@@ -41,12 +41,14 @@ io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, 
   auto request = std::make_shared<model::JobRequest>(*job.request);
   const TimeS begin = std::exchange(request->begin_time, TimeS{});  // the scheduler plans no job before its begin time
   job.request = std::move(request);
-  auto work = io::on_worker(c.loop, [view = scheduler_view(*snapshot),
+  auto planner = c.forecaster.take();
+  auto work = io::on_worker(c.loop, [&planner, view = scheduler_view(*snapshot),
                                      limits = scheduler_limits(*c.config, c.backfill_policy), job, now = io::now()] {
     const Blocked apart;  // it neither takes a worker's place, nor waits behind the site's programs
-    return sched::forecast(view, limits, job, now);
+    return planner->forecast(view, limits, job, now);
   });
   const Result<sched::Forecast> forecast = co_await work;
+  c.forecaster.put_back(std::move(planner));
   c.forecasts.leave(call.uid);
   // The price says why a job that its budget does not cover has no forecast.
   if (!forecast) co_return refusal(call, forecast.error(), snapshot->budgets ? std::move(words) : "");
