@@ -10,7 +10,7 @@ set(pages ${man}/flurm.1 ${man}/flurm.conf.5 ${man}/flurmctld.8 ${man}/flurmnd.8
 add_custom_command(OUTPUT ${pages}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/packaging/manual.py --programs ${flurm_runnable}
           --docs ${CMAKE_SOURCE_DIR}/docs --version ${PROJECT_VERSION} --to ${man}
-  DEPENDS flurm flurmctld flurmnd flurmdbd packaging/manual.py docs/admin/configuration.md
+  DEPENDS flurm flurmctld flurmnd flurmdbd packaging/manual.py docs/operate/configuration.md
   COMMENT "Manual pages" VERBATIM)
 add_custom_target(programs ALL DEPENDS ${pages} COMMENT "All that is installed")
 
@@ -43,7 +43,7 @@ flurm_install_daemon(flurmctld flurmlua flurmlua51)
 flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11 flurmcred flurmhdf5)
 flurm_install_daemon(flurmdbd)
 
-# Slurm's name for a daemon (docs/admin/deployment-tools.md). Only `--component DAEMON-compat` installs it.
+# Slurm's name for a daemon (docs/start/deployment-tools.md). Only `--component DAEMON-compat` installs it.
 function(flurm_install_compat name slurm_name)
   install(CODE "set(daemon ${name})\nset(SLURM_NAME ${slurm_name})\nset(sbin \"${CMAKE_INSTALL_SBINDIR}\")
                 include(\"${CMAKE_SOURCE_DIR}/packaging/compat_files.cmake\")" COMPONENT ${name}-compat EXCLUDE_FROM_ALL)
@@ -53,7 +53,7 @@ flurm_install_compat(flurmctld slurmctld)
 flurm_install_compat(flurmnd slurmd)
 flurm_install_compat(flurmdbd slurmdbd)
 
-# The strict sandbox is the default for flurmdbd, and an option for flurmctld (docs/admin/sandbox.md).
+# The strict sandbox is the default for flurmdbd, and an option for flurmctld (docs/operate/sandbox.md).
 install(FILES packaging/systemd/flurmdbd-strict.conf DESTINATION lib/systemd/system/flurmdbd.service.d RENAME 50-strict.conf
         COMPONENT flurmdbd)
 install(FILES packaging/systemd/flurmctld-strict.conf DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/flurm COMPONENT flurmctld)

@@ -1,4 +1,4 @@
-# Every library that FLURM uses, with the oldest version that works (docs/admin/building.md).
+# Every library that FLURM uses, with the oldest version that works (docs/reference/building.md).
 include(find_libraries)
 
 flurm_find_module(FMT NAME {fmt} MODULES fmt VERSION 8.1 DEB libfmt-dev RPM fmt-devel)

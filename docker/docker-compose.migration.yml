@@ -1,5 +1,5 @@
 # A Slurm of one node, and FLURM as its shadow.
-# Tested with podman, not with Docker's engine (docs/development/migration-tests.md).
+# Tested with podman, not with Docker's engine (docs/develop/migration-tests.md).
 x-service: &service
   init: true
   environment: {SLURM_CONF: /config/slurm-migration.conf}

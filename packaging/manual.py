@@ -1,5 +1,5 @@
 """Writes the manual pages: flurm(1) and the daemons' (8) from what the programs print for -h, flurm.conf(5) from the
-section about it in docs/admin/configuration.md. To correct a page, edit those sources."""
+section about it in docs/operate/configuration.md. To correct a page, edit those sources."""
 
 import argparse
 import re
@@ -81,7 +81,7 @@ def tool_page(program: Path, version: str) -> str:
 
 
 def conf_page(docs: Path, version: str) -> str:
-    text = (docs / "admin/configuration.md").read_text().split("\n## flurm.conf\n")[1].split("\n## ")[0]
+    text = (docs / "operate/configuration.md").read_text().split("\n## flurm.conf\n")[1].split("\n## ")[0]
     body = [".SH DESCRIPTION"]
     for paragraph in text.strip().split("\n\n"):
         if not paragraph.startswith("|"):

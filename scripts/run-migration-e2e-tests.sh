@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the end-to-end tests of the migration in network namespaces, as root (docs/development/migration-tests.md).
+# Runs the end-to-end tests of the migration in network namespaces, as root (docs/develop/migration-tests.md).
 set -euo pipefail
 top=$(dirname "$(dirname "$(readlink -f "$0")")")
 

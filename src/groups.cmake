@@ -1,4 +1,4 @@
-# The groups of src/, the groups that each may use, and its libraries in build order (docs/internals/architecture.md).
+# The groups of src/, the groups that each may use, and its libraries in build order (docs/develop/internals/architecture.md).
 flurm_group(common LIBRARIES base version codec io http exec http_client)
 flurm_group(slurm USES common LIBRARIES wire auth rpc state_files)
 flurm_group(domain USES common slurm LIBRARIES model conf recovery acct budget policy acct_wire federation state sched

@@ -50,7 +50,7 @@ if(unlisted)
   message(FATAL_ERROR "These files of tests/e2e have no row in tests/suite.txt: ${unlisted}")
 endif()
 
-# Histories of a simulated cluster (docs/development/testing.md). In a sanitized build each takes many times as long.
+# Histories of a simulated cluster (docs/develop/testing.md). In a sanitized build each takes many times as long.
 if(FLURM_SANITIZE)
   flurm_test(NAME simulation KIND simulation COMMAND flurm-sim --seeds 100)
 else()

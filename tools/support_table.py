@@ -12,7 +12,7 @@ STATES = {"supported": "supported", "untested": "untested", "not-needed": "not n
 ABOUT_SETTINGS = """# Configuration keys
 
 This page lists the keys of Slurm's configuration files from 22.05 to 26.05, those new in 26.11, and their options.
-`flurm config check` reports the same for [your files](../admin/configuration.md).
+`flurm config check` reports the same for [your files](../operate/configuration.md).
 
 | state | meaning |
 |---|---|
@@ -22,8 +22,9 @@ This page lists the keys of Slurm's configuration files from 22.05 to 26.05, tho
 """
 ABOUT_REQUESTS = """# Request fields and flags
 
-This page lists the fields of the [request structures](protocol/messages.md) that each daemon accepts, and their
-[flag bits](#flags), under Slurm's names from 22.05 to 26.05. Debug flags have [their own page](debug-flags.md).
+This page lists the fields of the [request structures](messages.md) that each daemon accepts, and their
+[flag bits](#flags), under Slurm's names from 22.05 to 26.05. Debug flags have
+[their own page](../../reference/debug-flags.md).
 
 | state | meaning |
 |---|---|
@@ -36,7 +37,7 @@ The states are model-labelled, from reading the tests and the sources.
 """
 ABOUT_RESPONSES = """# Response fields
 
-This page lists the [messages](protocol/messages.md) that each daemon sends, as a response or of its own accord, and
+This page lists the [messages](messages.md) that each daemon sends, as a response or of its own accord, and
 their fields, under Slurm's names from 22.05 to 26.05.
 
 | state | meaning |
@@ -67,8 +68,9 @@ class Table(NamedTuple):
 
 
 SETTINGS = Table(ROOT / "src/domain/conf/support.tsv", ROOT / "docs/reference/slurm-conf-keys.md", ABOUT_SETTINGS)
-REQUESTS = Table(ROOT / "src/slurm/wire/support.tsv", ROOT / "docs/reference/request-fields.md", ABOUT_REQUESTS)
-RESPONSES = Table(ROOT / "src/slurm/wire/responses.tsv", ROOT / "docs/reference/response-fields.md", ABOUT_RESPONSES)
+REQUESTS = Table(ROOT / "src/slurm/wire/support.tsv", ROOT / "docs/develop/protocol/request-fields.md", ABOUT_REQUESTS)
+RESPONSES = Table(ROOT / "src/slurm/wire/responses.tsv", ROOT / "docs/develop/protocol/response-fields.md",
+                  ABOUT_RESPONSES)
 
 
 def read_rows(table: Table) -> list[Row]:

@@ -1,5 +1,5 @@
 # List all controllers. Each reports values for the whole cluster, so aggregate with max(), not sum().
-# With PrivateData=jobs or nodes, /metrics needs a token or MetricsParameters=ignore_private_data; see docs/admin/monitoring.md.
+# With PrivateData=jobs or nodes, /metrics needs a token or MetricsParameters=ignore_private_data; see docs/operate/monitoring.md.
 rule_files:
   - alerts.yml
 scrape_configs:

@@ -1,4 +1,4 @@
-// programs/flurm-sim.cpp — histories of a simulated cluster, one a seed. See docs/development/testing.md.
+// programs/flurm-sim.cpp — histories of a simulated cluster, one a seed. See docs/develop/testing.md.
 #include <sys/wait.h>
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 """TCP ports for tests that run at the same time.
 
 A probe is not enough, because nothing listens while a daemon restarts. A block of ports is therefore reserved by
-binding an abstract Unix socket, which the kernel releases when the test exits. docs/development/testing.md lists the
+binding an abstract Unix socket, which the kernel releases when the test exits. docs/develop/testing.md lists the
 ranges.
 """
 

@@ -50,5 +50,5 @@ def release_folder(release: str) -> str:
         raise unittest.SkipTest(f"no Slurm {release} here; the reason is above")
     root = done.stdout.strip()
     if (found := installed_release(root)) != release:  # Debian sid changes
-        raise unittest.SkipTest(f"Debian now has Slurm {found} instead of {release}; see docs/development/testing.md")
+        raise unittest.SkipTest(f"Debian now has Slurm {found} instead of {release}; see docs/develop/testing.md")
     return root

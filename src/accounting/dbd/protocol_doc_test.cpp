@@ -1,4 +1,4 @@
-// dbd/protocol_doc_test.cpp — docs/reference/protocol/flurmdbd.md matches the table of requests.
+// dbd/protocol_doc_test.cpp — docs/develop/protocol/flurmdbd.md matches the table of requests.
 #include "base/testing/printed_page.hpp"
 #include "dbd/session.hpp"
 
@@ -6,7 +6,7 @@ namespace flurm::dbd {
 namespace {
 
 TEST(ProtocolPage, is_what_the_table_of_requests_says) {
-  expect_printed_page(FLURM_SOURCE_DIR "/docs/reference/protocol/flurmdbd.md",
+  expect_printed_page(FLURM_SOURCE_DIR "/docs/develop/protocol/flurmdbd.md",
                       rpc::describe_requests("flurmdbd", Session::requests()));
 }
 

@@ -63,7 +63,7 @@ class Session {
   bool has_registered() const { return registration_ != 0; }
   /// The controller asks for its status regularly, so silence means that it is gone.
   bool is_polling() const { return is_polling_; }
-  /// What the daemon answers, for docs/reference/protocol/flurmdbd.md.
+  /// What the daemon answers, for docs/develop/protocol/flurmdbd.md.
   static std::vector<rpc::RequestFacts> requests();
 
  private:

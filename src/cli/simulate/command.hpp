@@ -7,7 +7,7 @@
 
 namespace flurm::cli {
 
-/// See docs/admin/simulation.md.
+/// See docs/configure/simulation.md.
 struct SimulateOptions {
   std::string jobs, reservations, since, until, faults;
   bool accounting = false, queue = false;

@@ -1,4 +1,4 @@
-// base/slurm_releases.hpp — the supported Slurm releases (docs/development/adding-a-slurm-release.md).
+// base/slurm_releases.hpp — the supported Slurm releases (docs/develop/adding-a-slurm-release.md).
 #pragma once
 #include <array>
 #include <cstdint>

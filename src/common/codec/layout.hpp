@@ -1,4 +1,4 @@
-// codec/layout.hpp — what a description puts on the wire, as data: the tables in docs/reference/protocol and their tests.
+// codec/layout.hpp — what a description puts on the wire, as data: the tables in docs/develop/protocol and their tests.
 #pragma once
 #include <functional>
 #include <map>

@@ -1,5 +1,5 @@
 // transport/handshake.hpp — the first thing on every connection: both sides prove that they know the secret, or, where
-// there is none, that they run as SlurmUser. The messages and the reasons are in docs/internals/replication.md.
+// there is none, that they run as SlurmUser. The messages and the reasons are in docs/develop/internals/replication.md.
 #pragma once
 #include <cstdint>
 #include <memory>

@@ -1,6 +1,6 @@
 // transport/link.hpp — the controller link: the members of a cluster reach each other over one authenticated port.
 //
-// Every connection begins with a handshake in which both sides prove that they know the secret (docs/internals/replication.md). It
+// Every connection begins with a handshake in which both sides prove that they know the secret (docs/develop/internals/replication.md). It
 // then serves one purpose: a stream for the replicated log, or calls of one member to another.
 #pragma once
 #include <cstddef>

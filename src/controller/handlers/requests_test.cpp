@@ -320,7 +320,7 @@ TEST(Triggers, are_for_those_whom_the_site_lets) {
 }
 
 TEST(RequestTable, is_documented) {
-  expect_printed_page(FLURM_SOURCE_DIR "/docs/reference/protocol/flurmctld.md",
+  expect_printed_page(FLURM_SOURCE_DIR "/docs/develop/protocol/flurmctld.md",
                       rpc::describe_requests("flurmctld", request_facts()));
 }
 

@@ -80,7 +80,8 @@ void StateHashCheck::decide(const Tally& tally) {
     on_diverged_(
         {Errc::corrupt,
          fmt::format(
-             "the state after entry {} differs from that of {} other controllers; see docs/admin/high-availability.md",
+             "the state after entry {} differs from that of {} other controllers; see "
+             "docs/operate/high-availability.md",
              tally.index, count)});
   }
 }

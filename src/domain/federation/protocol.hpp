@@ -1,4 +1,4 @@
-// federation/protocol.hpp — the decisions of one cluster (docs/internals/federation.md).
+// federation/protocol.hpp — the decisions of one cluster (docs/develop/internals/federation.md).
 //
 // It runs inside state::apply(). Messages only go to the outboxes, so they are committed before they are sent.
 #pragma once

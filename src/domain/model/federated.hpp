@@ -1,4 +1,4 @@
-// model/federated.hpp — a job's part in a federation (docs/internals/federation.md).
+// model/federated.hpp — a job's part in a federation (docs/develop/internals/federation.md).
 #pragma once
 #include <cstdint>
 

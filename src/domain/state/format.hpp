@@ -5,7 +5,7 @@
 // ClusterState::format, which the command UseFormat raises when all members know a newer one. Data in a format before
 // the last release's is only replayed: the first leader raises that format before it does anything else.
 //
-// docs/development/adding-a-command.md says how to change what is stored.
+// docs/develop/adding-a-command.md says how to change what is stored.
 #pragma once
 #include <cstdint>
 #include <span>

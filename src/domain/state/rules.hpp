@@ -2,7 +2,7 @@
 //
 // A stored log can be replayed only by the rules that wrote it, so the rows of a release never change. Code asks
 // ClusterState::follows() for a rule; tools/format_rules.py rejects any other comparison of formats. Add a rule only
-// for what cannot be decided before the log (docs/development/adding-a-command.md).
+// for what cannot be decided before the log (docs/develop/adding-a-command.md).
 #pragma once
 #include <cstdint>
 #include <utility>

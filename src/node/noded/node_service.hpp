@@ -43,7 +43,7 @@ class NodeService {
   void reject_configuration();
   GpuList& gpus() { return gpus_; }
   NodeFaults& faults() { return reporter_.faults(); }
-  /// What the daemon answers, for docs/reference/protocol/flurmnd.md.
+  /// What the daemon answers, for docs/develop/protocol/flurmnd.md.
   static std::vector<rpc::RequestFacts> requests();
 
  private:

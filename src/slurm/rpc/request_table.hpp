@@ -1,5 +1,5 @@
 // rpc/request_table.hpp — what a daemon says of each request that it takes. Its table of requests has these facts
-// beside the handlers; docs/reference/protocol/<daemon>.md is printed from them.
+// beside the handlers; docs/develop/protocol/<daemon>.md is printed from them.
 #pragma once
 #include <string>
 #include <string_view>

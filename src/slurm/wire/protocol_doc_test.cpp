@@ -1,4 +1,4 @@
-// wire/protocol_doc_test.cpp — docs/reference/protocol/messages.md is written from the descriptions, and is current.
+// wire/protocol_doc_test.cpp — docs/develop/protocol/messages.md is written from the descriptions, and is current.
 // FLURM_UPDATE_GOLDEN=1 rewrites it; read the difference before committing it.
 #include <gtest/gtest.h>
 
@@ -91,7 +91,7 @@ std::string document() {
 }
 
 TEST(ProtocolDocument, is_current) {
-  expect_printed_page(FLURM_SOURCE_DIR "/docs/reference/protocol/messages.md", document());
+  expect_printed_page(FLURM_SOURCE_DIR "/docs/develop/protocol/messages.md", document());
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-"""The files and commands of docs/admin/three-labs.md, as they are written. Each prints what the page shows, apart from
+"""The files and commands of docs/configure/three-labs.md, as they are written. Each prints what the page shows, apart from
 numbers. FLURM_UPDATE_GOLDEN=1 writes the output into the page."""
 
 import os
@@ -12,7 +12,7 @@ from harness.accounted import Accounted
 from harness.cluster import main, wait_for
 from harness.local_users import add_users, needs_local_users
 
-PAGE = Path(ROOT, "docs/admin/three-labs.md")
+PAGE = Path(ROOT, "docs/configure/three-labs.md")
 UPDATES = bool(os.environ.get("FLURM_UPDATE_GOLDEN"))
 BLOCK = re.compile(r"(?:this to `([\w.]+)`:\n\n)?^```\n(.*?)^```", re.M | re.S)
 COMMAND = re.compile(r"^(\w*)\$ (.*)\n((?:(?!\w*\$ ).*\n)*)", re.M)

@@ -91,7 +91,7 @@ class Coverage(unittest.TestCase):
         wait_for(lambda: "ctld.stopping" in c.log("flurmctld"), 30, "the shutdown")
         c.down()
 
-        table = re.findall(r"(?m)^\| \d+ \| (\w+) \|.* write \|$", read("docs/reference/protocol/flurmctld.md"))
+        table = re.findall(r"(?m)^\| \d+ \| (\w+) \|.* write \|$", read("docs/develop/protocol/flurmctld.md"))
         audited = {record["request"] for record in c.up().records()}
         self.assertEqual(set(table) - audited, set(" ".join(EXEMPT.values()).split()))
 

@@ -14,7 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 TOOL = runpy.run_path(str(ROOT / "tools/support_table.py"))
 TABLES = TOOL["SETTINGS"], TOOL["REQUESTS"], TOOL["RESPONSES"]
 SETTINGS, REQUESTS, RESPONSES = map(TOOL["entries"], TABLES)
-PROTOCOL = ROOT / "docs/reference/protocol"
+PROTOCOL = ROOT / "docs/develop/protocol"
 SOURCES = {"flurmctld": ("controller", "domain/translate"), "flurmnd": ("node",), "flurmdbd": ("accounting",)}
 RECORDS = {"NODE": "NodeName", "DOWN NODE": "DownNodes", "NODESET": "NodeSet", "PARTITION": "PartitionName",
            "POWERACTION": "PowerAction"}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generated cases, compared with Slurm; see docs/development/differential-test.md.
+"""Generated cases, compared with Slurm; see docs/develop/differential-test.md.
 
 FLURM_SLURM   the release of the clients, and of Slurm's daemons
 FLURM_LIVE    1: run Slurm's daemons instead of reading their recorded answers

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Weeks of a cluster's life, compared with Slurm; see docs/development/differential-test.md.
+"""Weeks of a cluster's life, compared with Slurm; see docs/develop/differential-test.md.
 
 FLURM_SLURM  the release of the clients, and of Slurm's daemons: 24.11 or 26.05
 FLURM_LIVE   1: play the recorded steps on Slurm's daemons too, instead of reading their recorded answers

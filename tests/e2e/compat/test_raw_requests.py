@@ -29,7 +29,7 @@ def job_description(release, **given):
     unset = {"u8": b"\xfe", "u16": b"\xff\xfe", "u32": b"\xff" * 3 + b"\xfe", "u64": b"\xff" * 7 + b"\xfe",
              "time": bytes(8), "str": bytes(4), "str[]": bytes(4), "CronEntry?": bytes(1)}
     given = {"bitflags": bytes(8), **given}
-    table = pathlib.Path(ROOT, "docs/reference/protocol/messages.md").read_text().split("### JobDesc\n")[1]
+    table = pathlib.Path(ROOT, "docs/develop/protocol/messages.md").read_text().split("### JobDesc\n")[1]
     rows = re.findall(r"(?m)^\| (\w+) \| (\S+) \| (?:([\d.]+)\+|until ([\d.]+))? \|", table.split("###")[0])
     return b"".join(given.get(name) or unset[kind] for name, kind, first, last in rows
                     if first <= release <= (last or release))

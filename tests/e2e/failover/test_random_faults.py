@@ -1,4 +1,4 @@
-"""A random workload of Slurm's clients under random faults of every kind; see docs/development/testing.md."""
+"""A random workload of Slurm's clients under random faults of every kind; see docs/develop/testing.md."""
 
 import os
 import unittest

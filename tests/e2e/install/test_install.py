@@ -96,7 +96,7 @@ wait_for '[ -z "$(pgrep flurm)" ]'
 [ "$(systemctl show --value -p LoadState flurmctld flurmnd flurmdbd | xargs)" = "not-found not-found not-found" ]
 """ + NO_TIMER
 
-# As docs/admin/install.md says.
+# As docs/start/install.md says.
 INSTALL_CLONE = f"""
 git clone --quiet file:///srv/install/origin /tmp/flurm && cd /tmp/flurm
 {LOCALE} CXXFLAGS="{FLAGS}"

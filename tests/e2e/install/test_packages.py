@@ -43,7 +43,7 @@ class Packages(unittest.TestCase):
 
     def test_examples_completion_and_manual(self):
         for path in ("doc/flurm/examples/slurm.conf", "bash-completion/completions/flurm",
-                     "doc/flurm/docs/admin/install.md", "man/man8/flurmnd.8.gz"):
+                     "doc/flurm/docs/start/install.md", "man/man8/flurmnd.8.gz"):
             self.assertTrue(os.path.getsize(f"{self.root}/usr/share/{path}"), path)
 
 

@@ -1,4 +1,4 @@
-"""The files and commands of docs/user/recipes.md, with the real tools.
+"""The files and commands of docs/use/recipes.md, with the real tools.
 
 Only variables shorten their times, and those override the options of a script."""
 
@@ -21,7 +21,7 @@ from harness.guest import tool
 from harness.ports import free_port
 from harness.slurm_site import main
 
-PAGE = Path(ROOT, "docs/user/recipes.md").read_text()
+PAGE = Path(ROOT, "docs/use/recipes.md").read_text()
 # The signal, 90 s before the limit, then comes after 30 s.
 SHORT_RUNS = {"SBATCH_TIMELIMIT": "2"}
 

@@ -1,4 +1,4 @@
-"""docs/migration/guide.md against Slurm's own daemons: its commands, refusals and failure cases."""
+"""docs/start/migration.md against Slurm's own daemons: its commands, refusals and failure cases."""
 
 import os
 import pathlib
@@ -11,7 +11,7 @@ from harness.cluster import wait_for
 from harness.migration import SENT_ON, MigrationCase
 from harness.slurm_site import SlurmSite, main
 
-GUIDE = pathlib.Path(__file__).parents[3] / "docs/migration/guide.md"
+GUIDE = pathlib.Path(__file__).parents[3] / "docs/start/migration.md"
 
 
 class Guide(MigrationCase):

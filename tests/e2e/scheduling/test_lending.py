@@ -1,4 +1,4 @@
-"""Quotas that lend: DefaultQOSList, promotions, and preemption for a group limit. See docs/admin/lending.md."""
+"""Quotas that lend: DefaultQOSList, promotions, and preemption for a group limit. See docs/configure/lending.md."""
 
 import json
 import pathlib

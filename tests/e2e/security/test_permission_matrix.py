@@ -313,7 +313,7 @@ class OfFlurm(unittest.TestCase):
         self.assertGreater(sum(len(roles & slurms[name]) for name, roles in found.items()), 0.85 * trials,
                            "most of what Slurm allows must work, or the trials show nothing")
         for daemon in ("flurmctld", "flurmdbd"):
-            page = read(f"docs/reference/protocol/{daemon}.md")
+            page = read(f"docs/develop/protocol/{daemon}.md")
             rows = re.findall(r"(?m)^\| \d+ \| (\w+) \|.*\| (.*) \| write \|$", page)
             self.assertGreater(len(rows), 30)
             expected = {name for name, senders in rows if senders != "root, SlurmUser"} - set(NOT_SENT) - BY_RELEASE

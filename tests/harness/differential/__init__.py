@@ -1,1 +1,1 @@
-"""The generated differential test; see docs/development/differential-test.md."""
+"""The generated differential test; see docs/develop/differential-test.md."""

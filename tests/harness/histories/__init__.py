@@ -1,1 +1,1 @@
-"""Generated histories of a cluster, compared with Slurm. See docs/development/differential-test.md."""
+"""Generated histories of a cluster, compared with Slurm. See docs/develop/differential-test.md."""

@@ -6,7 +6,7 @@
     wait 5
     root: scontrol update job={j1} timelimit=270
 
-docs/development/differential-test.md lists the steps.
+docs/develop/differential-test.md lists the steps.
 """
 
 import dataclasses

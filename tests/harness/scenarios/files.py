@@ -1,4 +1,4 @@
-"""Reads and rewrites files of scenarios. docs/development/changelog-scenarios.md describes the format."""
+"""Reads and rewrites files of scenarios. docs/develop/changelog-scenarios.md describes the format."""
 
 import dataclasses
 import pathlib

@@ -1,4 +1,4 @@
-// state/cluster/migration.hpp — where a cluster stands on its way from Slurm or back (docs/migration/guide.md).
+// state/cluster/migration.hpp — where a cluster stands on its way from Slurm or back (docs/start/migration.md).
 //
 // While slurmctld runs beside us, each job and each node belongs to exactly one of the two. The state holds only our
 // own jobs; Slurm's come in at the take-over (state/cluster/adoption.hpp), and all go at the roll-back.

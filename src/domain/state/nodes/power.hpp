@@ -1,4 +1,4 @@
-// state/nodes/power.hpp — nodes that are switched off while nobody needs them (docs/admin/power-saving.md).
+// state/nodes/power.hpp — nodes that are switched off while nobody needs them (docs/configure/power-saving.md).
 //
 //   on ──suspend──► powering_down ──off──► powered_down ──resume──► powering_up ──its daemon registers──► on
 //                                               ▲                        │ late
