@@ -3,7 +3,8 @@
 
 usage: tests/mutation/plant.py [--seeds N] [BUG ...]        without a BUG: all of them
 
-Exit status 1 when a bug was not found. Needs a build's tools and some minutes a bug. The results: docs/develop/testing.md."""
+Exit status 1 when a bug was not found. Needs a build's tools and some minutes a bug.
+The results: docs/develop/testing.md."""
 
 import os
 import pathlib

@@ -11,6 +11,8 @@
 #include "http_api/own_jobs.hpp"
 #include "io/clock.hpp"
 #include "io/worker.hpp"
+#include "state/jobs/purged_tasks.hpp"
+#include "state/jobs/task_results.hpp"
 #include "translate/scheduler_view.hpp"
 
 namespace flurm::api {
@@ -28,6 +30,17 @@ const model::Job* pending_task_or(const State& state, const model::Job& own) {
   if (!state::progress_of_array(state, array).pending) return &own;
   const std::vector<const model::Job*> records = state.with_array(array);
   return *std::ranges::find_if(records, [](const model::Job* job) { return job->state.pending(); });
+}
+
+/// A task that was cancelled with many others has no record of its own, neither in the queue nor in accounting.
+std::optional<model::Job> task_cancelled_in_bulk(const Asked& asked) {
+  const auto label = parse_label(asked.subject);
+  if (!label || !label->task) return std::nullopt;
+  const JobId array{label->id};
+  if (state::result_of_task(*asked.state, array, *label->task) != state::TaskResult::cancelled_in_bulk)
+    return std::nullopt;
+  auto task = state::purged_task(*asked.state, array, *label->task);
+  return task && asked.viewer.may(Action::view_past_job, *task) ? std::move(task) : std::nullopt;
 }
 
 /// The job that `flurm rerun` has submitted for `job`, which it does once all of an array is purged. 0: none. Blocks.
@@ -88,6 +101,8 @@ io::Task<Result<Report>> JobQuestions::explain_one(const Asked& asked, const Arr
     co_await explaining;
     co_return report;
   }
+  if (const auto task = queued ? std::nullopt : task_cancelled_in_bulk(asked))
+    co_return run_explanation(state, asked.viewer, *task, {}, io::now());
   Result<PastJob> past = fail(Errc::invalid_job_id);
   if (!queued && state.settings.accounting) {
     past = co_await look_up(asked);

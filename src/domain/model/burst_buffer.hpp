@@ -1,4 +1,5 @@
-// model/burst_buffer.hpp — a job's burst buffer, and the pools that it may be taken from (docs/configure/burst-buffers.md).
+// model/burst_buffer.hpp — a job's burst buffer, and the pools that it may be taken from
+// (docs/configure/burst-buffers.md).
 #pragma once
 #include <cstdint>
 #include <string>

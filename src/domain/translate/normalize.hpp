@@ -1,7 +1,8 @@
 // translate/normalize.hpp — completes a job request, whichever release its client is, before it is logged.
 //
 // Clients of 22.05 derive task and CPU counts themselves. Later ones, and slurmrestd, leave that to the controller.
-// docs/reference/job-requests.md lists the fields. Source: slurm 24.11 src/slurmctld/job_mgr.c validate_job_create_req().
+// docs/reference/job-requests.md lists the fields. Source: slurm 24.11 src/slurmctld/job_mgr.c
+// validate_job_create_req().
 #pragma once
 #include "base/result.hpp"
 #include "model/job.hpp"

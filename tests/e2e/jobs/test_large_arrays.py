@@ -55,6 +55,8 @@ class LargeArrays(unittest.TestCase):
         c.run("scontrol", "release", f"{array}_777777")
         self.assertEqual(waited(c, f"{array}_777777")[0], 0)
         c.run("scancel", f"{array}_[2-60000]")  # scancel takes 65,536 in a range
+        self.assertIn(f"Job {array}_5 (sbatch, root) ended as CANCELLED before it started",
+                      flurm(c, "explain", f"{array}_5"))
         left = f"{array}_[1,60001-777776,777778-1000000]\n"
 
         def queued():

@@ -69,8 +69,8 @@ struct Controller : ControllerContext {
   SackdHosts sackd_hosts;
   RecentStepKills recent_step_kills;
   StepRounds step_rounds{loop, replica};
-  sched::Planner admission;                                        ///< whether a submitted job could ever run
-  io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};        ///< each is a plan of the whole queue
+  sched::Planner admission;                                  ///< whether a submitted job could ever run
+  io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};  ///< each is a plan of the whole queue
   SparePlanner forecaster{loop};
   io::FairGate searches{loop, {.each_user = 1, .all = 2}};         ///< of the whole queue, for scancel's filters
   io::FairGate large_changes{loop, {.each_user = 1, .all = 1}};    ///< jobs/command_parts.hpp

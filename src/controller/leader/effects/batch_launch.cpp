@@ -10,7 +10,8 @@ io::Task<> BatchLaunch::run() {
   co_await wait_for_prologs();
   const auto job = job_in(*snapshot());
   const model::Node* node = job ? snapshot()->node(job->batch_host) : nullptr;
-  auto launching = repeat(services_.launch_gate, node ? node->id : 0, [this](unsigned attempt) { return launch_once(attempt); });
+  auto launching =
+      repeat(services_.launch_gate, node ? node->id : 0, [this](unsigned attempt) { return launch_once(attempt); });
   co_await launching;
 }
 

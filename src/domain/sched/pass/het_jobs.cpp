@@ -9,13 +9,17 @@
 namespace flurm::sched {
 namespace {
 
+model::JobReason limit_on(AssocLimits& accounting, const model::Job& job, const QueueEntry& entry,
+                          const Holding& holding) {
+  const model::JobReason limit = accounting.before(job, entry.partition);
+  return limit != model::JobReason::none ? limit : accounting.after(job, entry.partition, holding);
+}
+
 /// Whether limits and budgets admit a component after those that have their `places`.
 bool is_admitted(const PassInput& in, AssocLimits accounting, const auto& places, const QueueEntry& entry,
                  const Holding& holding) {
   for (const auto& [other, held] : places) accounting.begin(in.job_of(*other), other->partition, held);
-  const model::Job& job = in.job_of(entry);
-  return accounting.before(job, entry.partition) == model::JobReason::none &&
-         accounting.after(job, entry.partition, holding) == model::JobReason::none;
+  return limit_on(accounting, in.job_of(entry), entry, holding) == model::JobReason::none;
 }
 
 }  // namespace
@@ -93,9 +97,7 @@ bool HetJobs::stop_at_limit(const Places& places) {
   AssocLimits accounting = parts_.accounting;
   for (const auto& [entry, holding] : places) {
     const model::Job& job = in_.job_of(*entry);
-    JobReason limit = accounting.before(job, entry->partition);
-    if (limit == JobReason::none) limit = accounting.after(job, entry->partition, holding);
-    if (limit != JobReason::none) {
+    if (const JobReason limit = limit_on(accounting, job, *entry, holding); limit != JobReason::none) {
       for (const auto& each : places) parts_.decisions.set_reason(each.first->job, limit);
       return parts_.blocking.stop_at(*entry, limit);
     }
