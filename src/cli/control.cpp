@@ -98,6 +98,7 @@ Result<std::string> read_page(const Site& site, const std::string& path, const s
                               http_client::Interruption* interruption) {
   if (site.http_port == 0) return fail(Errc::einval, "{}", kApiDisabled);
   std::string unreached;
+  bool has_answered = false;
   for (const std::string& host : site.hosts) {
     http_client::Request request{.target = path + query};
     if (as_user) {
@@ -107,7 +108,9 @@ Result<std::string> read_page(const Site& site, const std::string& path, const s
     if (answer && (answer->status == 200 || (answer->status == 503 && path == "/health"))) return std::move(answer->body);
     if (answer && answer->status != kMisdirected) return fail(Errc::error, "{}", error_of(*answer));
     unreached += (unreached.empty() ? "" : "; ") + (answer ? error_of(*answer) : answer.error().text);
+    has_answered = has_answered || answer.has_value();
   }
+  if (has_answered) return fail(Errc::communications_connection, "{}", unreached);
   return fail(Errc::communications_connection, "no controller is responding: {}", unreached);
 }
 

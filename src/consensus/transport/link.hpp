@@ -63,7 +63,7 @@ struct LinkOptions {
   std::string listen_host;  ///< numeric address; empty: all
   std::uint64_t handshake_ms = 2000;
   std::uint64_t ping_ms = 200;      ///< how often a connection for calls is tried
-  std::uint64_t silence_ms = 1000;  ///< it is given up when nothing came back for so long
+  std::uint64_t silence_ms = 1000;  ///< it is given up when nothing came back for so long, plus two round trips
   replog::Wire wire = replog::Wire::identified;  ///< the newest form of the log's messages that is offered
 };
 

@@ -76,7 +76,8 @@ void Decisions::report_if_changed(const QueuedJob& queued, const JobStatus& stat
 }
 
 Plan Decisions::finish() {
-  if (plan_.backfill.ended_early) keep_limit_reasons();
+  const bool skipped_backfill = in_.has_backfill() && !in_.limits.backfills_now;
+  if (plan_.backfill.ended_early || skipped_backfill) keep_limit_reasons();
   std::uint32_t left = in_.limits.waiting_max;
   for (const std::uint32_t job : in_.queue.untold()) {
     const QueuedJob& queued = in_.queue.jobs()[job];

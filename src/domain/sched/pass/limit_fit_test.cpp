@@ -92,6 +92,19 @@ TEST_F(LimitFitTest, backfill_does_the_same) {
   EXPECT_EQ(place(job().tasks(2).minutes(500).at_least_minutes(5)), "n3");
 }
 
+TEST_F(LimitFitTest, a_pass_without_backfill_keeps_the_limit_that_backfill_has_found) {
+  lab.limits.grp_tres[acct::tres_cpu] = 1;
+  EXPECT_EQ(place(job().on("n3").minutes(600)), "n3");
+  EXPECT_EQ(place(job().nodes(4).exclusive().at_priority(2000), false), "");
+  const JobId limited = submit(job().minutes(5));
+  for (const bool backfills : {true, false}) {
+    w.limits.backfills_now = backfills;
+    w.step();
+    const auto reason = static_cast<std::uint32_t>(w.view.pending.find(limited.v)->reason);
+    EXPECT_EQ(acct::limit_reason_name(reason), "AssocGrpCpuLimit") << backfills;
+  }
+}
+
 TEST_F(LimitFitTest, a_job_preempts_on_its_counted_node) {
   w.view.settings.preempt.by = model::PreemptRule::By::partition;
   w.view.settings.preempt.mode = model::preempt_mode::cancel;
