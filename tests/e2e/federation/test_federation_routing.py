@@ -85,7 +85,7 @@ class Routing(unittest.TestCase):
         self.assertEqual(self.ran_at(theirs), ["a"])
 
     def test_the_manuals_http_request(self):
-        page = pathlib.Path(__file__).resolve().parents[3] / "docs/configure/federation.md"
+        page = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/federation.md"
         (example,) = (block for block in page.read_text().split("```") if "curl" in block)
         example = example.replace("CONTROLLER:HTTPPORT", f"127.0.0.1:{self.a.http_port}")
         response = self.a.run("sh", "-ec", example.replace("| munge", "| munge -S " + setting(self.a, "socket")))
