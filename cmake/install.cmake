@@ -10,7 +10,7 @@ set(pages ${man}/flurm.1 ${man}/flurm.conf.5 ${man}/flurmctld.8 ${man}/flurmnd.8
 add_custom_command(OUTPUT ${pages}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/packaging/manual.py --programs ${flurm_runnable}
           --docs ${CMAKE_SOURCE_DIR}/docs --version ${PROJECT_VERSION} --to ${man}
-  DEPENDS flurm flurmctld flurmnd flurmdbd packaging/manual.py docs/operate/configuration.md
+  DEPENDS flurm flurmctld flurmnd flurmdbd packaging/manual.py docs/reference/flurm-conf.md
   COMMENT "Manual pages" VERBATIM)
 add_custom_target(programs ALL DEPENDS ${pages} COMMENT "All that is installed")
 

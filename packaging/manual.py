@@ -1,5 +1,5 @@
-"""Writes the manual pages: flurm(1) and the daemons' (8) from what the programs print for -h, flurm.conf(5) from the
-section about it in docs/operate/configuration.md. To correct a page, edit those sources."""
+"""Writes the manual pages: flurm(1) and the daemons' (8) from what the programs print for -h, flurm.conf(5) from
+docs/reference/flurm-conf.md. To correct a page, edit those sources."""
 
 import argparse
 import re
@@ -81,9 +81,12 @@ def tool_page(program: Path, version: str) -> str:
 
 
 def conf_page(docs: Path, version: str) -> str:
-    text = (docs / "operate/configuration.md").read_text().split("\n## flurm.conf\n")[1].split("\n## ")[0]
+    _title, *paragraphs = (docs / "reference/flurm-conf.md").read_text().strip().split("\n\n")
     body = [".SH DESCRIPTION"]
-    for paragraph in text.strip().split("\n\n"):
+    for paragraph in paragraphs:
+        if paragraph.startswith("## "):
+            body.append(".SH " + roff(paragraph[len("## "):].upper()))
+            continue
         if not paragraph.startswith("|"):
             body.append(".PP\n" + prose(paragraph))
             continue

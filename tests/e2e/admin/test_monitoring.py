@@ -131,7 +131,7 @@ class Running(unittest.TestCase):
                 for each in (1, 2, 3)), 3)
         types = dict(re.findall(r"# TYPE (\w+) (\w+)", c.ask("/metrics")))
         self.assertLessEqual(dict(promised("metric")).items(), types.items())
-        self.assertEqual(set(re.findall(r"`(flurm_\w+)", read("docs/operate/monitoring.md"))), set(types))
+        self.assertEqual(set(re.findall(r"`(flurm_\w+)", read("docs/reference/metrics.md"))), set(types))
         self.assertLessEqual({re.sub("_(sum|count)$", "", name) for name in re.findall(r"flurm_\w+", ALERTS)},
                              set(types))
         c.ask("/api/jobs", port=self.port, status=404)

@@ -13,7 +13,7 @@ from harness.accounted import Accounted
 from harness.administered import Administered
 from harness.cluster import REAL, kill, main, wait_for
 
-MANUAL = pathlib.Path(__file__).parents[3] / "docs/operate/operations.md"
+MANUAL = pathlib.Path(__file__).parents[3] / "docs/operate/backup.md"
 MAY_HAVE_RUN = "restored from backup, may have run"
 
 
