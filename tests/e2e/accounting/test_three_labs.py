@@ -1,5 +1,5 @@
-"""The files and commands of docs/configure/three-labs.md, as they are written. Each prints what the page shows, apart from
-numbers. FLURM_UPDATE_GOLDEN=1 writes the output into the page."""
+"""The files and commands of the example in docs/configure/budgets.md, as they are written. Each prints what the page
+shows, apart from numbers. FLURM_UPDATE_GOLDEN=1 writes the output into the page."""
 
 import os
 import re
@@ -12,8 +12,9 @@ from harness.accounted import Accounted
 from harness.cluster import main, wait_for
 from harness.local_users import add_users, needs_local_users
 
-PAGE = Path(ROOT, "docs/configure/three-labs.md")
+PAGE = Path(ROOT, "docs/configure/budgets.md")
 UPDATES = bool(os.environ.get("FLURM_UPDATE_GOLDEN"))
+EXAMPLE = re.compile(r"^## Example: three labs\n.*?(?=^## )", re.M | re.S)
 BLOCK = re.compile(r"(?:this to `([\w.]+)`:\n\n)?^```\n(.*?)^```", re.M | re.S)
 COMMAND = re.compile(r"^(\w*)\$ (.*)\n((?:(?!\w*\$ ).*\n)*)", re.M)
 
@@ -59,7 +60,7 @@ class ThreeLabs(unittest.TestCase):
         return match[0]
 
     def test_the_page(self):
-        page = BLOCK.sub(self.follow_block, PAGE.read_text())
+        page = EXAMPLE.sub(lambda example: BLOCK.sub(self.follow_block, example[0]), PAGE.read_text())
         if UPDATES:
             PAGE.write_text(page)
         self.assertRegex(self.c.read("statements.csv"), r"^month,account,")

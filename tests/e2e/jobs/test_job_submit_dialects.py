@@ -128,7 +128,7 @@ class Defaults(unittest.TestCase):
                                  r"(?s)job_submit.lua failed.*lua:\d: broken.*Unspecified error")
 
     def test_the_example_of_the_manual(self):
-        page = pathlib.Path(SOURCE, "docs/configure/job-submit.md").read_text()
+        page = pathlib.Path(SOURCE, "docs/configure/site-scripts.md").read_text()
         self.c.write("job_submit.lua", re.search(r"(?s)```lua\n(.*?)```", page)[1])
         self.c.run("scontrol", "reconfigure")
         for option in ("--gres=gpu:1", "--gpus=1", "--gpus-per-task=1"):

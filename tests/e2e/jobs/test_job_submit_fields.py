@@ -60,7 +60,7 @@ JOBS = {
     "tasks": "-H -n2 --gpus-per-task=1 --cpus-per-gpu=2 --mem-per-gpu=10 --gpu-bind=closest --time-min=2 -t9",
     "shape": "-H -N1-2 -G2 --ntasks-per-node=2 --exclusive --mem-per-cpu=5 -w n1 -x n3 --no-requeue --extra=e",
 }
-# Random, or listed in docs/configure/job-submit.md.
+# Random, or listed in docs/reference/differences.md.
 NOT_COMPARED = {"record.sluid", "record.original_sluid", "record.user_name", "reservation.assoc_list",
                 "tasks record.max_nodes"}
 if RELEASE < "26.05":

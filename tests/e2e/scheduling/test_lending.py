@@ -1,20 +1,18 @@
-"""Quotas that lend: DefaultQOSList, promotions, and preemption for a group limit. See docs/configure/lending.md."""
+"""Quotas that lend: DefaultQOSList, promotions, and preemption for a group limit. See docs/configure/preemption.md."""
 
 import json
 import pathlib
+import re
 import unittest
 
-from harness import simulation
+from harness import ROOT, simulation
 from harness.cluster import wait_for
 from harness.configured import WithAccounting
 from harness.slurm_site import main
 
 ANN, BOB = "daemon", "bin"
-ACCOUNTS = f"""add qos borrow GraceTime=5
-add qos own Priority=10 Preempt=borrow MaxTRESPerAccount=gres/gpu=2
-add account science GrpTRES=gres/gpu=4 QOS=own,borrow DefaultQOS=own
-add account physics,chemistry Parent=science
-add user {ANN} Account=physics
+PAGE = pathlib.Path(ROOT, "docs/configure/preemption.md").read_text()
+ACCOUNTS = "".join(re.findall(r"(?m)^sacctmgr (add .*\n)", PAGE)) + f"""add user {ANN} Account=physics
 add user {BOB} Account=chemistry"""
 
 
