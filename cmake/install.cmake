@@ -18,7 +18,7 @@ install(TARGETS flurm DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT flurm)
 install(FILES ${man}/flurm.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT flurm)
 install(FILES ${man}/flurm.conf.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5 COMPONENT flurm)
 install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT flurm)
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT flurm)
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT flurm PATTERN protocol EXCLUDE)
 install(DIRECTORY packaging/examples DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT flurm)
 install(FILES packaging/completion.bash DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/bash-completion/completions RENAME flurm
         COMPONENT flurm)
@@ -43,7 +43,7 @@ flurm_install_daemon(flurmctld flurmlua flurmlua51)
 flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11 flurmcred flurmhdf5)
 flurm_install_daemon(flurmdbd)
 
-# Slurm's name for a daemon (docs/start/deployment-tools.md). Only `--component DAEMON-compat` installs it.
+# Slurm's name for a daemon (docs/start/deployment.md). Only `--component DAEMON-compat` installs it.
 function(flurm_install_compat name slurm_name)
   install(CODE "set(daemon ${name})\nset(SLURM_NAME ${slurm_name})\nset(sbin \"${CMAKE_INSTALL_SBINDIR}\")
                 include(\"${CMAKE_SOURCE_DIR}/packaging/compat_files.cmake\")" COMPONENT ${name}-compat EXCLUDE_FROM_ALL)
@@ -53,7 +53,7 @@ flurm_install_compat(flurmctld slurmctld)
 flurm_install_compat(flurmnd slurmd)
 flurm_install_compat(flurmdbd slurmdbd)
 
-# The strict sandbox is the default for flurmdbd, and an option for flurmctld (docs/operate/sandbox.md).
+# The strict sandbox is the default for flurmdbd, and an option for flurmctld (docs/operate/security.md).
 install(FILES packaging/systemd/flurmdbd-strict.conf DESTINATION lib/systemd/system/flurmdbd.service.d RENAME 50-strict.conf
         COMPONENT flurmdbd)
 install(FILES packaging/systemd/flurmctld-strict.conf DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/flurm COMPONENT flurmctld)

@@ -1,4 +1,4 @@
-# Images of the three daemons, which also fit Slinky's operator for Kubernetes (docs/start/container-images.md).
+# Images of the three daemons, which also fit Slinky's operator for Kubernetes (docs/start/deployment.md).
 #
 #   podman build -f docker/Dockerfile --target flurmctld -t flurmctld .      # or flurmnd, or flurmdbd
 

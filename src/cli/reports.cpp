@@ -69,7 +69,7 @@ void report_commands(CLI::App& app, int& status) {
                            "show what users and accounts requested and used, and the requests that would have done");
   efficiency.period(7);
   efficiency.parameter("user", "NAME|UID", "only the jobs of this user");
-  efficiency.parameter("account", "NAME", "only the jobs of this account, without its subaccounts");
+  efficiency.parameter("account", "NAME", "only the jobs of this account and its subaccounts");
 
   const ReportCommand nodes(parent, status, "nodes", "/api/node-health",
                             "list the nodes and GPUs that are suspect, quarantined, avoided or due for a check");

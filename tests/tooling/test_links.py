@@ -73,8 +73,8 @@ class Links(unittest.TestCase):
 
     def test_the_index_lists_every_page(self):
         index = ROOT / "docs/README.md"
-        listed = {target for _, target, _ in links(index)}
-        self.assertEqual(set(ROOT.glob("docs/**/*.md")) - listed, {index})
+        listed = {target for each in (index, ROOT / "docs/develop/README.md") for _, target, _ in links(each)}
+        self.assertEqual(set(ROOT.glob("docs/**/*.md")) - listed, set())
 
     def test_planted_advisories_are_found(self):
         here = "`tests/tooling/test_links.py`"

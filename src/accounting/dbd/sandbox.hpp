@@ -1,4 +1,4 @@
-// dbd/sandbox.hpp — fits the sandbox of flurmdbd's systemd unit to the configuration (docs/operate/sandbox.md).
+// dbd/sandbox.hpp — fits the sandbox of flurmdbd's systemd unit to the configuration (docs/operate/security.md).
 #pragma once
 #include <map>
 #include <string>

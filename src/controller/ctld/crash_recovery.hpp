@@ -1,4 +1,4 @@
-// ctld/crash_recovery.hpp — gets a controller out of a crash loop. See docs/operate/crashes.md.
+// ctld/crash_recovery.hpp — gets a controller out of a crash loop. See docs/reference/daemons.md.
 #pragma once
 #include <string>
 #include "base/health.hpp"

@@ -1,4 +1,4 @@
-// http_api/metrics.cpp — the page that Prometheus scrapes. docs/operate/monitoring.md lists its metrics (tested).
+// http_api/metrics.cpp — the page that Prometheus scrapes. docs/reference/metrics.md lists its metrics (tested).
 #include <iterator>
 
 #include "acct/limit_reason.hpp"

@@ -1,5 +1,5 @@
 // model/burst_buffer.hpp — a job's burst buffer, and the pools that it may be taken from
-// (docs/configure/burst-buffers.md).
+// (docs/configure/site-scripts.md).
 #pragma once
 #include <cstdint>
 #include <string>

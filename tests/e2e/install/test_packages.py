@@ -45,6 +45,7 @@ class Packages(unittest.TestCase):
         for path in ("doc/flurm/examples/slurm.conf", "bash-completion/completions/flurm",
                      "doc/flurm/docs/start/install.md", "man/man8/flurmnd.8.gz"):
             self.assertTrue(os.path.getsize(f"{self.root}/usr/share/{path}"), path)
+        self.assertFalse(os.path.exists(f"{self.root}/usr/share/doc/flurm/docs/develop/protocol"))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 // leader/jobs/failing_prologs.hpp — tells a prolog that fails for one user, as with a full quota, from failing nodes.
-// docs/operate/failures.md has the rules.
+// docs/reference/outages.md has the rules.
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -1,4 +1,4 @@
-// state/audit/trail.hpp — the audit trail: who changed what (docs/operate/audit.md).
+// state/audit/trail.hpp — the audit trail: who changed what (docs/reference/audit.md).
 //
 // Records are part of the replicated state, and apply() writes their text. A change to that text therefore needs a new
 // state format, like any other change to apply().

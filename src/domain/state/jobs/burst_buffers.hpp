@@ -1,4 +1,4 @@
-// state/jobs/burst_buffers.hpp — the way of a job's burst buffer (docs/configure/burst-buffers.md).
+// state/jobs/burst_buffers.hpp — the way of a job's burst buffer (docs/configure/site-scripts.md).
 //
 //   pending ─StageIn─► setup ► data_in ► test_data_in ► real_size ► staged_in ─the job starts─► paths ► pre_run ►
 //   running

@@ -1,5 +1,5 @@
 // state/nodes/features.hpp — features that helpers set on a node, which is rebooted for them
-// (docs/configure/node-features.md). Internal to the room.
+// (docs/configure/nodes.md). Internal to the room.
 #pragma once
 #include <string>
 #include <string_view>

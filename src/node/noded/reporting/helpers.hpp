@@ -1,5 +1,5 @@
 // noded/reporting/helpers.hpp — the site's programs that tell and set this node's features (helpers.conf,
-// docs/configure/node-features.md), and those that reboot it or switch it off.
+// docs/configure/nodes.md), and those that reboot it or switch it off.
 #pragma once
 #include <string>
 
