@@ -700,7 +700,6 @@ TEST_F(LinkTest, oversized_and_senseless_frames_end_the_connection) {
   }
 }
 
-// The limit is counted in beats, and so is this test's wait.
 TEST_F(LinkTest, a_slow_link_may_be_silent_for_two_round_trips_more) {
   const auto members = local_members(1);
   std::vector<io::Stream> held;

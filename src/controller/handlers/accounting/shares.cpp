@@ -18,7 +18,7 @@ bool wanted(const std::optional<std::vector<std::string>>& names, std::string_vi
   return !names || ctld::wanted(*names, name);
 }
 
-/// TRESRunMins in seconds, by association. acct::Policy would also count nodes and QOS, which takes four times as long.
+/// TRESRunMins in seconds, by association. acct::Policy would also count nodes and QOS, which sshare does not show.
 std::unordered_map<std::uint32_t, acct::TresCounts> seconds_to_run(const state::ClusterState& state) {
   const acct::Books& books = *state.books;
   std::unordered_map<std::uint32_t, acct::TresCounts> own, total;

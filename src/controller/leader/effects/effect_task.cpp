@@ -57,7 +57,7 @@ io::Task<> EffectTask::rest(std::uint64_t ms) {
   co_await services_.pauses.rest(ms);
 }
 
-io::Task<> EffectTask::repeat(OrderGate& gate, model::NodeId node,
+io::Task<> EffectTask::repeat(RequestGate& gate, model::NodeId node,
                               std::function<io::Task<Next>(unsigned)> attempt_once) {
   const std::uint32_t user = user_of(*snapshot(), effect_.job);
   for (unsigned attempt = 0; leads(); ++attempt) {

@@ -7,7 +7,7 @@
 #include "exec/spawn.hpp"
 #include "io/gate.hpp"
 #include "leader/delivery.hpp"
-#include "leader/effects/order_gate.hpp"
+#include "leader/effects/request_gate.hpp"
 #include "leader/pauses.hpp"
 #include "leader/scheduler.hpp"
 
@@ -20,7 +20,7 @@ struct EffectServices {
   Scheduler& scheduler;
   /// Requests wait here before they are built, and not in Delivery, where they would delay all others. Terminations and
   /// signals have a gate of their own, so that they overtake their user's launches.
-  OrderGate launch_gate{context.loop}, end_gate{context.loop};
+  RequestGate launch_gate{context.loop}, end_gate{context.loop};
   /// The credentials of clients wait for the same workers as the launches of thousands of jobs that start at once.
   io::FairGate worker_gate{context.loop, {.each_user = 64, .all = 128}};
   Pauses pauses{context.loop};
@@ -70,7 +70,7 @@ class EffectTask : public std::enable_shared_from_this<EffectTask> {
   io::Task<> back_off(unsigned attempt) { return rest(std::min(250U << std::min(attempt, 5U), 5000U)); }
   /// Makes attempts, numbered from 0, until one is done or the leadership is lost. Each waits at `gate` for the turn of
   /// the job's user on `node`.
-  io::Task<> repeat(OrderGate& gate, model::NodeId node, std::function<io::Task<Next>(unsigned)> attempt_once);
+  io::Task<> repeat(RequestGate& gate, model::NodeId node, std::function<io::Task<Next>(unsigned)> attempt_once);
   static io::Task<> wait_for_all(std::vector<io::Event> events, io::Deadline deadline = io::Deadline::never());
   /// Waits while the job's batch launch is in progress. Before it, the node does not know the job.
   io::Task<> wait_for_launch();

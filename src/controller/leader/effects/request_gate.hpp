@@ -1,4 +1,4 @@
-// leader/effects/order_gate.hpp — where orders to nodes wait before they are built. It is used on the loop thread only.
+// leader/effects/request_gate.hpp — where requests to nodes wait before they are built. Loop thread only.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -10,12 +10,12 @@
 
 namespace flurm::ctld {
 
-/// An order has a place in its user's share of the node, and then one in its user's share of the cluster. It can give
-/// up the second while it is overdue. It keeps the first, so that a slow node is not sent all of one user's orders
-/// before the next order of another user.
-class OrderGate {
+/// A request has a place in its user's share of the node, and then one in its user's share of the cluster. It can give
+/// up the second while it is overdue. It keeps the first, so that a slow node is not sent all of one user's requests
+/// before the next request of another user.
+class RequestGate {
  public:
-  explicit OrderGate(io::Loop& loop) : loop_(loop), cluster_(loop, {.each_user = 256, .all = 1024}) {}
+  explicit RequestGate(io::Loop& loop) : loop_(loop), cluster_(loop, {.each_user = 256, .all = 1024}) {}
 
   io::Task<> enter(std::uint32_t uid, model::NodeId node) {
     constexpr io::FairGate::Widths kOfNode{.each_user = 128, .all = std::numeric_limits<std::size_t>::max()};
