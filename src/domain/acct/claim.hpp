@@ -45,15 +45,23 @@ inline bool counts_as_running(const model::Job& job) { return job.state.running(
 /// Until its time limit; -1: it has none.
 std::int64_t remaining_s(const model::Job& job, TimeS now);
 
-/// What runs, as limits count it. `partition_named`: look-up by name, null for none.
+/// Calls `visit(holder, remaining_s)` for what runs. `partition_named`: look-up by name, null for none.
+template <class PartitionNamed, class Visit>
+void for_each_holder(const Books& books, const PersistentMap<model::Job>& active, const model::Settings& settings,
+                     TimeS now, PartitionNamed&& partition_named, Visit&& visit) {
+  active.for_each([&](std::uint64_t, const auto& job) {
+    if (counts_as_running(*job))
+      visit(holder(books, *job, settings, partition_named(job->partition)), remaining_s(*job, now));
+    return true;
+  });
+}
+
+/// What runs, as limits count it.
 template <class PartitionNamed>
 void begin_active(Policy& policy, const Books& books, const PersistentMap<model::Job>& active,
                   const model::Settings& settings, TimeS now, PartitionNamed&& partition_named) {
-  active.for_each([&](std::uint64_t, const auto& job) {
-    if (counts_as_running(*job))
-      policy.begin(holder(books, *job, settings, partition_named(job->partition)), remaining_s(*job, now));
-    return true;
-  });
+  for_each_holder(books, active, settings, now, partition_named,
+                  [&](const Claimant& claim, std::int64_t left_s) { policy.begin(claim, left_s); });
 }
 
 }  // namespace flurm::acct

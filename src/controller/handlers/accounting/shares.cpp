@@ -22,15 +22,13 @@ bool wanted(const std::optional<std::vector<std::string>>& names, std::string_vi
 std::unordered_map<std::uint32_t, acct::TresCounts> seconds_to_run(const state::ClusterState& state) {
   const acct::Books& books = *state.books;
   std::unordered_map<std::uint32_t, acct::TresCounts> own, total;
-  state.active.for_each([&](std::uint64_t, const auto& job) {
-    if (!acct::counts_as_running(*job)) return true;
-    const acct::Claimant claim = acct::holder(books, *job, state.settings, state.partition(job->partition));
-    const std::uint64_t seconds =
-        acct::counted_s(claim, acct::remaining_s(*job, state.now), acct::usage_factor(books, claim));
+  const auto partition_named = [&](std::string_view name) { return state.partition(name); };
+  const auto add = [&](const acct::Claimant& claim, std::int64_t left_s) {
+    const std::uint64_t seconds = acct::counted_s(claim, left_s, acct::usage_factor(books, claim));
     acct::TresCounts& sums = own[claim.assoc];
     for (const auto& [tres, count] : claim.tres) sums[tres] += count * seconds;
-    return true;
-  });
+  };
+  acct::for_each_holder(books, state.active, state.settings, state.now, partition_named, add);
   for (const auto& [id, sums] : own)
     for (const acct::Assoc* at = books.assocs().find(id); at; at = books.assocs().find(at->parent_id))
       for (acct::TresCounts& above = total[at->id]; const auto& [tres, seconds] : sums) above[tres] += seconds;
