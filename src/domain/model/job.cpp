@@ -247,6 +247,7 @@ void progress_fields(codec::Archive& ar, Job& j) {
   ar("predicted_s", j.predicted_s, codec::since(21));
   ar("gpu_percent", j.used.gpu_percent, codec::since(21));
   ar("gpu_memory_bytes", j.used.gpu_memory_bytes, codec::since(21));
+  ar("is_only_promoted", j.is_only_promoted, codec::since(kSafeDefaults));
 }
 
 std::string record_name(const Job& job) {

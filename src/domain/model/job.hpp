@@ -228,6 +228,7 @@ struct Job {
   std::uint32_t next_step_node = 0;  // from where on the next step takes nodes, among those of the allocation by rank
   std::uint32_t predicted_s = 0;              // of this run, at its start (model/run_history.hpp)
   Outcome outcome = Outcome::none;            // of this run
+  bool is_only_promoted = false;              // resize_time is that of a promotion, and this run never changed its size
   bool epilog_failed = false;                 // of this run, on a node; known of jobs with --requeue=expedite
   std::vector<PriorityReached> priority_reached;
   std::uint64_t db_index = 0;  // of this run's record in accounting, where slurmctld began that; else 0
@@ -246,6 +247,7 @@ struct Job {
   bool staged_out() const { return !buffer || buffer->step == BufferStep::complete; }
   /// When accounting's present record of it begins: its submission, or the last change of its size.
   TimeS recorded_since() const { return resize_time ? resize_time : submit_time; }
+  bool was_resized() const { return resize_time && !is_only_promoted; }
   /// Time the job is charged for in its present or last run, seconds.
   std::int64_t run_time(TimeS now) const;
   /// It cannot end by its deadline any more: a job that could start if there was room needs its time limit (or

@@ -7,6 +7,7 @@
 #include "sched/types/explain.hpp"
 #include "simulator/replay.hpp"
 #include "simulator/testing/dice.hpp"
+#include "state/accounting/peak_use.hpp"
 #include "translate/promoter.hpp"
 #include "translate/scheduler_view.hpp"
 #include "workload/accounts.hpp"
@@ -86,6 +87,17 @@ TEST_F(Lending, the_oldest_borrower_is_promoted_before_a_pending_job_starts) {
   });
   EXPECT_EQ(seen, "own borrow borrow ");
   EXPECT_EQ(start_s(4), 100);
+}
+
+TEST_F(Lending, a_promoted_job_counts_as_one_whole_run) {
+  add("a", 0, 8, 100);
+  add("a", 1, 8, 200);
+  std::optional<state::RunEnd> end;
+  run([&](const state::ClusterState& state) {
+    if (const model::Job* job = state.job(JobId{2}); job && job->state.ended()) end = state::end_of_run(*job);
+  });
+  EXPECT_EQ(promotions(), "01");
+  EXPECT_EQ(end, state::RunEnd::success);
 }
 
 TEST_F(Lending, an_older_job_that_cannot_borrow_goes_before_a_promotion) {

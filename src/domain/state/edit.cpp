@@ -363,7 +363,7 @@ void start_over(const ClusterState& state, Job& job, Restart restart) {
   job.started_by = model::StartedBy::unknown;
   job.start_time = job.end_time = job.suspend_time = job.resize_time = job.time_limit_signaled = job.preempt_time = {};
   job.suspended_s = job.ran_before_suspend_s = 0;
-  job.controller_epilog = false;
+  job.controller_epilog = job.is_only_promoted = false;
   job.eligible_time = eligible_after_requeue(state, job);
   if (state.settings.requeue_wait_s == 0) return;
   const bool is_delayed = restart == Restart::after_delay && !expedites(state, job) && !never_booted && !never_started;

@@ -36,9 +36,8 @@ RunEnd end_of_run(const model::Job& job) {
   using enum model::JobBase;
   const bool has_failed_step = job.derived_exit_code != 0 && job.derived_exit_code < kNoVal32;
   if (job.state.base == oom || job.outcome == model::Outcome::memory) return RunEnd::out_of_memory;
-  const bool was_resized = job.resize_time && job.request->qos_list.empty();  // A promotion sets that time too.
   if (job.state.base == timeout || job.state.base == deadline || !job.state.ended() || job.restart_count != 0 ||
-      was_resized)
+      job.was_resized())
     return RunEnd::unfinished;
   if (has_failed_step && job.state.base != cancelled) return RunEnd::out_of_memory;
   return job.state.base == complete ? RunEnd::success : RunEnd::other;

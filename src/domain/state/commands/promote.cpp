@@ -29,6 +29,7 @@ void promote_if_allowed(ClusterState& state, const PromoteJobs::Promotion& promo
   if (state.now > std::max(job->start_time, job->recorded_since())) {
     count_rest(state, *job, state.now);
     promoted.resize_time = state.now;
+    promoted.is_only_promoted = !job->was_resized();
   }
   put_job(state, std::move(promoted));
   state.turns_stale = true;

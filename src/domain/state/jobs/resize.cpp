@@ -29,7 +29,10 @@ void name_nodes(const ClusterState& state, Allocation& allocation) {
 }
 
 /// Accounting tells a job's records apart by the second in which they begin.
-TimeS resized_at(const ClusterState& state, const Job& job) { return std::max(state.now, job.recorded_since() + 1); }
+void mark_resized(const ClusterState& state, Job& job) {
+  job.resize_time = std::max(state.now, job.recorded_since() + 1);
+  job.is_only_promoted = false;
+}
 
 void leave_node(ClusterState& state, const Job& job, model::NodeId node, Effect::End end) {
   add_effect(
@@ -128,13 +131,14 @@ Errc merge(ClusterState& state, JobId from, JobId to, bool by_operator) {
   for (const NodeShare& share : given->shares) leave_node(state, giver, share.node, Effect::End::completed);
   count_rest(state, *taker, state.now);
   edit_job(state, from, [&](Job& job) {
-    job.resize_time = job.end_time = resized_at(state, job);
+    mark_resized(state, job);
+    job.end_time = job.resize_time;
     job.state = {model::JobBase::complete, 0};
     job.allocation.reset();
     set_licenses(job, {});
   });
   edit_job(state, to, [&](Job& job) {
-    job.resize_time = resized_at(state, job);
+    mark_resized(state, job);
     job.allocation = all;
     set_licenses(job, licenses);
     recount_layers(state, job);
@@ -189,7 +193,7 @@ void take_nodes(ClusterState& state, JobId id, const std::vector<model::NodeId>&
     changed.allocation = rest;
     recount_layers(state, changed);
     if (!host_stays) changed.batch_host = state.node(rest->shares.front().node)->config.name;
-    changed.resize_time = resized_at(state, changed);
+    mark_resized(state, changed);
   });
   for (const model::NodeId node : lost) {
     edit_node(state, node, [&](model::Node& changed) { std::erase(changed.jobs, id); });
@@ -227,7 +231,7 @@ void reduce_memory(ClusterState& state, JobId id, std::uint32_t mib, bool change
   count_rest(state, job, state.now);
   edit_job(state, id, [&](Job& changed) {
     changed.allocation = smaller;
-    changed.resize_time = resized_at(state, changed);
+    mark_resized(state, changed);
     changed.state_desc.clear();
     if (!changes_request) return;
     auto request = std::make_shared<model::JobRequest>(*changed.request);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "model/gres.hpp"
+#include "state/accounting/peak_use.hpp"
 #include "state/rules.hpp"
 #include "state/world.hpp"
 
@@ -98,6 +99,18 @@ TEST(Resize, a_job_gives_up_nodes) {
   EXPECT_EQ(free.base, model::NodeBase::idle);
   EXPECT_EQ(w.resize(id, 2), Errc::success);
   EXPECT_EQ(w.at(id).resize_time, w.now);  // the same size is none
+}
+
+TEST(Resize, a_resized_job_with_a_qos_list_is_no_whole_run) {
+  Resized w;
+  SubmitJob what = w.job();
+  what.request.qos_list = "own,borrow";
+  const JobId id = w.on({0, 1}, 1, what);
+  w.now = w.now + 60;
+  ASSERT_EQ(w.resize(id, 1), Errc::success);
+  model::Job ended = w.at(id);
+  ended.state = {model::JobBase::complete, 0};
+  EXPECT_EQ(end_of_run(ended), RunEnd::unfinished);
 }
 
 TEST(Resize, the_node_of_the_script_stays) {
