@@ -44,7 +44,7 @@ Result<std::optional<model::ArrayPart>> array_part(const std::optional<std::stri
   }
   std::erase(tasks, ']');
   model::ArrayPart part;
-  FLURM_TRY(part.pending, model::TaskSet::parse(tasks, settings.max_array_size - 1));
+  FLURM_TRY(part.pending, model::TaskSet::parse(tasks, settings.max_array_size - 1, ", one below MaxArraySize"));
   part.task_count = part.pending.count();
   if (part.task_count > tasks_max)
     return fail(Errc::invalid_array, "{} tasks; max_array_tasks allows {}", part.task_count, tasks_max);

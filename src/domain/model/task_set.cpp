@@ -77,7 +77,7 @@ void divide_range(const TaskSet::Range& range, const std::vector<TaskSet::Range>
 
 }  // namespace
 
-Result<TaskSet> TaskSet::parse(std::string_view text, std::uint32_t max_task) {
+Result<TaskSet> TaskSet::parse(std::string_view text, std::uint32_t max_task, std::string_view limit_note) {
   const std::string_view whole = text;
   std::vector<Range> ranges;
   std::uint64_t total = 0;
@@ -90,8 +90,10 @@ Result<TaskSet> TaskSet::parse(std::string_view text, std::uint32_t max_task) {
       if (take_mark(text, ':') && !read_number(text, range.step))
         return fail(Errc::invalid_array, "invalid job array '{}'", whole);
     }
-    if (range.last < range.first || range.step == 0 || range.last > max_task)
-      return fail(Errc::invalid_array, "invalid job array '{}': the maximum task ID is {}", whole, max_task);
+    if (range.last < range.first || range.step == 0) return fail(Errc::invalid_array, "invalid job array '{}'", whole);
+    if (range.last > max_task)
+      return fail(Errc::invalid_array, "invalid job array '{}': the maximum task ID is {}{}", whole, max_task,
+                  limit_note);
     range.last = range.first + (range.last - range.first) / range.step * range.step;
     total += range.count();
     if (total > std::uint64_t{max_task} * 2 + 2)

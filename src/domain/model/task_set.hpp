@@ -24,8 +24,8 @@ class TaskSet {
   };
 
   /// From sbatch's text, "0-9:2,20" (the "%N" throttle already removed). Errors: invalid_array when the text is not
-  /// of that form or a number exceeds `max_task`.
-  static Result<TaskSet> parse(std::string_view text, std::uint32_t max_task);
+  /// of that form or a number exceeds `max_task`; that error ends with `limit_note`.
+  static Result<TaskSet> parse(std::string_view text, std::uint32_t max_task, std::string_view limit_note = {});
   /// `numbers` are in ascending order, each once.
   static TaskSet from_sorted(const std::vector<std::uint32_t>& numbers);
 

@@ -57,6 +57,11 @@ TEST(TaskSet, refuses) {
     EXPECT_EQ(TaskSet::parse(text, 1000).error().code, Errc::invalid_array) << text;
 }
 
+TEST(TaskSet, names_the_limit_only_if_it_is_exceeded) {
+  EXPECT_EQ(TaskSet::parse("5-11", 10, " here").error().text, "invalid job array '5-11': the maximum task ID is 10 here");
+  EXPECT_EQ(TaskSet::parse("2-1", 10, " here").error().text, "invalid job array '2-1'");
+}
+
 TEST(TaskSet, gives_tasks_away_one_by_one) {
   TaskSet set = *TaskSet::parse("0-99999", 100000);
   set.erase(0);
