@@ -49,6 +49,25 @@ Result<std::string> credential_for(const Site& site, const auth::RequestText& re
   return auth::sign_request(auth::SackClient(site.sack_sockets), request);
 }
 
+/// Why each controller has not served a request.
+class Attempts {
+ public:
+  void add(const Result<http_client::Response>& answer) {
+    reasons_.push_back(answer ? error_of(*answer) : answer.error().text);
+    has_answer_ = has_answer_ || answer.has_value();
+  }
+
+  std::unexpected<Error> failure() const {
+    if (reasons_.empty()) return fail(Errc::communications_connection, "no controller is configured");
+    return fail(Errc::communications_connection, "{}{}", has_answer_ ? "" : "no controller is responding: ",
+                fmt::join(reasons_, "; "));
+  }
+
+ private:
+  std::vector<std::string> reasons_;
+  bool has_answer_ = false;
+};
+
 Result<std::string> authorization_to_read(const Site& site, const std::string& path) {
   const char* token = std::getenv("SLURM_JWT");
   return token && *token ? std::string("Bearer ") + token : credential_for(site, {"GET", path, ""});
@@ -65,7 +84,7 @@ Result<std::string> http_get(const Site& site, const std::string& host, const st
 Result<std::string> order(const Site& site, const std::string& path, const Fields& arguments, std::size_t body_max) {
   if (site.http_port == 0) return fail(Errc::einval, "{}", kApiDisabled);
   json sent = arguments;
-  std::string unreached;
+  Attempts attempts;
   for (const std::string& host : site.hosts) {
     const std::string body = sent.dump(-1, ' ', false, json::error_handler_t::replace);
     FLURM_TRY(const std::string credential, credential_for(site, {"POST", path, body}));
@@ -76,7 +95,7 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
                                        .body = body};
     auto answer = send_to(site, host, request, kCommandTimeout, body_max);
     if (!answer && answer.error().code == Errc::communications_connection) {
-      unreached += (unreached.empty() ? "" : "; ") + answer.error().text;
+      attempts.add(answer);
       continue;
     }
     if (!answer) return fail(Errc::timed_out, "{}; the request may have been executed", answer.error().text);
@@ -84,21 +103,19 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
       // A removal may have taken effect all the same; then the next controller no longer knows the name.
       if (auto fields = read_fields(answer->body); fields && (*fields)["was_member"] == "true")
         sent["was_member"] = true;
-      unreached += (unreached.empty() ? "" : "; ") + error_of(*answer);
+      attempts.add(answer);
       continue;
     }
     if (answer->status != 200) return fail(Errc::error, "{}", error_of(*answer));
     return std::move(answer->body);
   }
-  return fail(Errc::communications_connection, "no controller is responding: {}",
-              unreached.empty() ? "none is configured" : unreached);
+  return attempts.failure();
 }
 
 Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user,
                               http_client::Interruption* interruption) {
   if (site.http_port == 0) return fail(Errc::einval, "{}", kApiDisabled);
-  std::string unreached;
-  bool has_answered = false;
+  Attempts attempts;
   for (const std::string& host : site.hosts) {
     http_client::Request request{.target = path + query};
     if (as_user) {
@@ -107,11 +124,9 @@ Result<std::string> read_page(const Site& site, const std::string& path, const s
     auto answer = send_to(site, host, request, as_user ? kCommandTimeout : kQueryTimeout, 64 * kPageMax, interruption);
     if (answer && (answer->status == 200 || (answer->status == 503 && path == "/health"))) return std::move(answer->body);
     if (answer && answer->status != kMisdirected) return fail(Errc::error, "{}", error_of(*answer));
-    unreached += (unreached.empty() ? "" : "; ") + (answer ? error_of(*answer) : answer.error().text);
-    has_answered = has_answered || answer.has_value();
+    attempts.add(answer);
   }
-  if (has_answered) return fail(Errc::communications_connection, "{}", unreached);
-  return fail(Errc::communications_connection, "no controller is responding: {}", unreached);
+  return attempts.failure();
 }
 
 Error follow_stream(const Site& site, const std::string& host, const std::string& path,

@@ -65,6 +65,7 @@ Result<void> recover_cluster(const RecoverOptions& options) {
   for (const std::string& name : options.with)
     if (!is_among(name, all))
       return fail(Errc::einval, "--with: unknown controller '{}'; the controllers are {}", name, fmt::join(all, ", "));
+  FLURM_TRY_VOID(replog::members_after_recovery(options.data_dir, survivor, kept));
   fmt::print(
       "The Raft log of {} ends with entry {}.\n"
       "Changes that it never received from the other controllers ({}) will be lost.\n"

@@ -47,17 +47,7 @@ Result<Survivor> survivor_in(wal::Folder& folder) {
 
 Result<void> keep_members(wal::Folder& folder, const std::vector<std::uint64_t>& others) {
   FLURM_TRY(const Survivor survivor, survivor_in(folder));
-  if (!raft::find_member(survivor.members, survivor.self))
-    return fail(Errc::einval, "{}: cannot recover from this controller: it was removed from the cluster",
-                folder.path());
-  std::vector<Member> left = survivor.members;
-  std::erase_if(
-      left, [&](const Member& each) { return each.id != survivor.self && std::ranges::count(others, each.id) == 0; });
-  if (std::cmp_greater_equal(std::ranges::count(left, true, &Member::votes), raft::majority_of(survivor.members)))
-    return fail(Errc::einval, "{}: {}", folder.path(),
-                left.size() == 1 ? "no recovery is needed: this controller is the only voting member; start it"
-                                 : "no recovery is needed: these controllers form a quorum; start them");
-  std::ranges::find(left, survivor.self, &Member::id)->votes = true;
+  FLURM_TRY(const std::vector<Member> left, members_after_recovery(folder.path(), survivor, others));
   const wal::Options options = wal_options({.self = survivor.self});
   FLURM_TRY_VOID(use_own_form(folder, options, {.member = survivor.self}));
   // Other survivors may have seen elections that this one has not. The new list of members gets a term beyond all of
@@ -87,6 +77,21 @@ bool contains_place(const wal::WholeLog& whole, raft::Place place) {
 Result<Survivor> look_at_survivor(const std::string& directory) {
   if (!directory_owner(directory)) return fail(Errc::einval, "{}: no Raft log found", directory);
   return with_directory(directory, survivor_in);
+}
+
+Result<std::vector<Member>> members_after_recovery(const std::string& directory, const Survivor& survivor,
+                                                   const std::vector<std::uint64_t>& others) {
+  if (!raft::find_member(survivor.members, survivor.self))
+    return fail(Errc::einval, "{}: cannot recover from this controller: it was removed from the cluster", directory);
+  std::vector<Member> left = survivor.members;
+  std::erase_if(
+      left, [&](const Member& each) { return each.id != survivor.self && std::ranges::count(others, each.id) == 0; });
+  if (std::cmp_greater_equal(std::ranges::count(left, true, &Member::votes), raft::majority_of(survivor.members)))
+    return fail(Errc::einval, "{}: {}", directory,
+                left.size() == 1 ? "no recovery is needed: this controller is the only voting member; start it"
+                                 : "no recovery is needed: these controllers form a quorum; start them");
+  std::ranges::find(left, survivor.self, &Member::id)->votes = true;
+  return left;
 }
 
 Result<void> recover(const std::string& directory, const std::vector<std::uint64_t>& others) {

@@ -22,9 +22,13 @@ struct Survivor {
 /// Errors: einval (no log, in use, of a member that never counted), corrupt (names the file), io.
 Result<Survivor> look_at_survivor(const std::string& directory);
 
+/// The members that recover() would keep. Errors: einval (the survivor was removed, or these are a majority already).
+Result<std::vector<Member>> members_after_recovery(const std::string& directory, const Survivor& survivor,
+                                                   const std::vector<std::uint64_t>& others);
+
 /// Makes the member that the log belongs to, and `others` of its members, the only ones. Everything in this log will
 /// count as committed; the others get it when they are started as they are. Call it as the directory's owner. Errors:
-/// as above; einval when these are a majority already.
+/// those of both functions above.
 Result<void> recover(const std::string& directory, const std::vector<std::uint64_t>& others = {});
 
 /// The directory of a member that is to get everything from the others: what is there is kept in a folder below, whose

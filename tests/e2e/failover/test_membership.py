@@ -297,7 +297,10 @@ class Members(unittest.TestCase):
         kill(self.cluster.pid("ctl2"))
         directory = f"{self.cluster.dir}/state/ctl2"
         self.assertIn("unknown controller", self.flurm("recover", directory, "--with", "ctl9", "--yes").stderr)
-        self.assertIn("quorum; start them", self.flurm("recover", directory, "--with", "ctl1,ctl3", "--yes").stderr)
+        for confirmation in [], ["--yes"]:
+            needless = self.flurm("recover", directory, "--with", "ctl1,ctl3", *confirmation)
+            self.assertIn("quorum; start them", needless.stderr)
+            self.assertEqual(needless.stdout, "")
         self.assertIn("are the controllers now", self.flurm("recover", "--with", "ctl1", directory, "--yes").stdout)
         for name in names[:2]:
             self.start(name, *names)
@@ -376,6 +379,32 @@ class Members(unittest.TestCase):
         with http.server.HTTPServer(("127.0.0.1", int(port)), RemovedController) as server:
             threading.Thread(target=server.handle_request, daemon=True).start()
             self.assertIn("ctl1 was removed", self.order("remove", "ctl1"))
+
+    def test_a_controller_that_refuses_is_not_called_unresponsive(self):
+        class Outsider(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.rfile.read(int(self.headers["Content-Length"] or 0))
+                body = b'{"error": "not a member"}'
+                self.wfile.write(b"HTTP/1.0 421 Misdirected\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+            do_POST = do_GET
+
+        def errors():
+            return [self.cluster.try_run(self.cluster.bin + "/flurm", *words, "--dir", self.cluster.dir).stderr
+                    for words in (["drain"], ["explain", "1"])]
+
+        self.begin(controllers=1)
+        kill(self.cluster.pid("slurmctld"))
+        for error in errors():
+            self.assertIn("no controller is responding", error)
+        port = re.search(r"HttpPort=(\d+)", self.cluster.read(self.cluster.dir + "/etc/flurm.conf"))[1]
+        with http.server.HTTPServer(("127.0.0.1", int(port)), Outsider) as server:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            refusals = errors()
+            server.shutdown()
+        for error in refusals:
+            self.assertIn("not a member", error)
+            self.assertNotIn("responding", error)
 
     def test_fifteen_go_on_without_seven(self):
         names = [f"ctl{i}" for i in range(1, 16)]
