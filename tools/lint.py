@@ -4,7 +4,7 @@
 clang-format and clang-tidy for C++, flake8 for Python, and mypy, with annotations, for Python that is no test.
 Older files get none of it. Prints what is wrong and fails; ends with 77 where the first release is not in the history.
 clang-tidy takes long, so what it once found clean is remembered in ~/.cache/flurm/lint, for every checkout.
-With --changed, clang-tidy only reads the files whose code changed since the last release.
+With --changed, clang-tidy only reads the files whose code changed since the commit CHECKED.
 """
 
 import functools
@@ -22,7 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIRST_RELEASE = "cdc7535a5c2b301088d2825e253cc047128ff91c"
-LAST_RELEASE = "58c6bc9e1ec208c71cd975e24156734238dcbbca"
+CHECKED = "a929119fc4c68179a7d1fa8c240a4cff2c25639f"  # the linters have passed on this commit
 BEFORE_GROUPS = "6ac2109e80eb8eb281ed473b20984f382df10dd9"  # the last release with the flat layout of src/
 NOT_HERE = 77
 # A seventh of the usual number of steps for each function: with all of them one file can take 40 s.
@@ -65,11 +65,11 @@ def code_of(text: str) -> str:
 
 
 def changed_sources(root: Path, sources: list[str], headers: list[str]) -> list[str]:
-    """The sources that changed since the last release and, for each header that did, one source that includes it."""
-    released = origins(root, LAST_RELEASE)
+    """The sources that changed since CHECKED and, for each header that did, one source that includes it."""
+    checked = origins(root, CHECKED)
 
     def is_changed(name: str) -> bool:
-        before = git(root, "show", f"{LAST_RELEASE}:{released[name]}") if name in released else []
+        before = git(root, "show", f"{CHECKED}:{checked[name]}") if name in checked else []
         return code_of("\n".join(before)) != code_of((root / name).read_text(encoding="utf-8"))
 
     chosen = set(filter(is_changed, sources))
