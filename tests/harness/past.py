@@ -9,7 +9,7 @@ import subprocess
 import time
 
 from harness import built_programs
-from harness.releases import HOSTS
+from harness.releases import OLDEST
 from harness.slurm_site import RELEASE
 
 HOUR, DAY = 3600, 86400
@@ -67,7 +67,7 @@ def feed(c, lines, cluster="past"):
     config = c.run("scontrol", "show", "config")
     port = re.search(r"AccountingStoragePort *= (\d+)", config)[1]
     munge = re.search(r"AuthInfo *= .*socket=([^,\s]+)", config)[1]
-    is_current_slurmdbd = getattr(c, "slurmdbd", False) and RELEASE != HOSTS
+    is_current_slurmdbd = getattr(c, "slurmdbd", False) and RELEASE != OLDEST
     done = subprocess.run([program, f"127.0.0.1:{port}", cluster, munge], input=lines, capture_output=True, text=True,
                           env=os.environ | ({"FEED_24_11": "1"} if is_current_slurmdbd else {}))
     if (done.returncode, done.stderr) != (0, ""):

@@ -1,4 +1,4 @@
-"""Slurm's releases for tests: 22.05 is the host's, and each later one is in a directory with the Debian that has it.
+"""Slurm's releases for tests: 22.05 is that of a Debian 12 host. Each later one is in a directory with its Debian.
 
 A release is used by mounting that Debian's /usr over the host's. `srun` is then the release's wherever it is called."""
 
@@ -8,7 +8,7 @@ import unittest
 
 from harness import ROOT
 
-HOSTS, DEFAULT = "22.05", "24.11"
+OLDEST, DEFAULT = "22.05", "24.11"
 DEBIAN = {"24.11": "trixie", "26.05": "sid"}
 PACKAGES = ["slurm-client", "slurmctld", "slurmd", "slurmdbd", "slurm-wlm-mysql-plugin", "slurm-wlm-jwt-plugin",
             "procps", "slurmrestd", "sackd", "libslurm-dev", "libpam-slurm-adopt", "slurm-wlm-elasticsearch-plugin"]
@@ -34,14 +34,16 @@ def with_hosts_usr(*command: str) -> list[str]:
     return ["unshare", "--mount", "sh", "-c", MOUNT + 'shift; exec "$@"', "sh", "", *command]
 
 
-def installed_release(root: str) -> str:
+def installed_release(root: str = "") -> str:
     query = ["dpkg-query", f"--admindir={root}/var/lib/dpkg", "-W", "-f", "${source:Upstream-Version}", "slurm-client"]
     return subprocess.check_output(query, text=True)[:5]
 
 
 def release_folder(release: str) -> str:
     """Returns the directory of the release, and creates it if necessary. It is empty for the host's release."""
-    if release == HOSTS:
+    if release == OLDEST:
+        if installed_release() != OLDEST:  # an older /usr would hide the libraries that FLURM was built with
+            raise unittest.SkipTest(f"no Slurm {OLDEST} here: only Debian 12 has it")
         return ""
     command = with_hosts_usr(ROOT + "/tools/debian-folder", DEBIAN[release],
                              os.path.expanduser("~/.cache/flurm/site-" + release), *PACKAGES, *MORE_PACKAGES[release])

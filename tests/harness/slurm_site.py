@@ -31,9 +31,9 @@ from harness import built_programs, debian13, runner
 from harness.accounted import Accounted, MariaDb
 from harness.cluster import Cluster, need_slurms_nodes, wait_for
 from harness.ports import reserve_block
-from harness.releases import HOSTS, MOUNT, release_folder
+from harness.releases import MOUNT, installed_release, release_folder
 
-RELEASE = os.environ.get("FLURM_SLURM", HOSTS)
+RELEASE = os.environ.get("FLURM_SLURM") or installed_release()
 BUILT = built_programs()
 DEVICES = ("/dev/null", "/dev/zero", "/dev/full", "/dev/random")
 

@@ -1,25 +1,28 @@
-"""./test passes in a minimal Debian 12, which has only the packages that it installs."""
+"""The README's commands and ./test pass in a minimal Debian (FLURM_GUEST: 12 or 13), with what they install there."""
 
 import subprocess
 import unittest
 
 from harness import ROOT
 from harness.cluster import main
-from harness.guest import build_root, tool
+from harness.guest import CODENAMES, DEBIAN, build_root, tool
 
-SYSTEM = "bookworm-test"
-COMMAND = "git checkout .source-revision && XDG_CACHE_HOME=/srv/cache ./test"  # that file is filled in for a copy
+SYSTEM = CODENAMES[DEBIAN] + "-test"
+COMMAND = "git checkout .source-revision && XDG_CACHE_HOME=/srv/cache .ci/run"  # that file is filled in for a copy
 
 
 class MinimalDebian(unittest.TestCase):
-    def test_the_quick_tier(self):
+    def test_quickstart_and_the_quick_tier(self):
         tool("debian-build", SYSTEM, "true")
         for words in ["init"], ["fetch", ROOT, "HEAD"], ["reset", "FETCH_HEAD"]:  # the linters need the history
             subprocess.run(["git", "-C", build_root(SYSTEM) + "/srv/flurm", *words], check=True, capture_output=True)
         output = tool("debian-build", SYSTEM, "sh", "-c", COMMAND)
-        print(output[output.index("Total Test time"):])
-        self.assertNotIn("skipped entirely", output)
-        self.assertRegex(output, r"\n\d{3} passed, 0 failed$")
+        summary = output[output.index("Total Test time"):]
+        print(summary)
+        self.assertIn("The README's commands work.", output)
+        self.assertRegex(tool("debian-build", SYSTEM, "file", "build/release/bin/flurmstepd"), "static.* linked")
+        self.assertNotIn("skipped entirely", summary)
+        self.assertRegex(summary, r"\n\d{3} passed, 0 failed$")
 
 
 if __name__ == "__main__":
