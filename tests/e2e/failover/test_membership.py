@@ -394,7 +394,7 @@ class Members(unittest.TestCase):
                     for words in (["drain"], ["explain", "1"])]
 
         self.begin(controllers=1)
-        kill(self.cluster.pid("slurmctld"))
+        kill(self.cluster.pid("flurmctld"))
         for error in errors():
             self.assertIn("no controller is responding", error)
         port = re.search(r"HttpPort=(\d+)", self.cluster.read(self.cluster.dir + "/etc/flurm.conf"))[1]
