@@ -57,7 +57,6 @@ gres=gpu:1
 gres=gpu:tesla:2,net:1
 gres=gpu:9
 gres=none
-gres=
 deadline=now+2days
 deadline=2001-01-01
 delayboot=10
