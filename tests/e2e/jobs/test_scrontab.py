@@ -20,11 +20,7 @@ class Scrontab(ClusterTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.client = cls.cluster.folder + "/crontab_client"
-        try:
-            subprocess.run(["cc", "-o", cls.client, SOURCE, "-lslurm"], check=True, capture_output=True)
-        except (OSError, subprocess.CalledProcessError) as error:
-            cls.tearDownClass()
-            raise unittest.SkipTest(f"needs cc and libslurm-dev: {error}") from error
+        subprocess.run(["cc", "-o", cls.client, SOURCE, "-lslurm"], check=True)
 
     def setUp(self):
         super().setUp()
