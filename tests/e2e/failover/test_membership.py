@@ -359,15 +359,25 @@ class Members(unittest.TestCase):
             self.assertIn("ctl3 was removed", removal.communicate(timeout=60)[0])
         self.assertIn("unknown controller", self.refused("remove", "ctl3"))
 
-    def test_a_removal_that_is_repeated_at_another_controller_succeeds(self):
-        class RemovedController(http.server.BaseHTTPRequestHandler):
-            """It has forwarded the request, and learns only that it is no member."""
-
-            def do_POST(self):
-                self.rfile.read(int(self.headers["Content-Length"]))
-                body = b'{"error": "not a member", "was_member": "true"}'
+    @contextlib.contextmanager
+    def misdirecting_controller(self, body):
+        """Takes the HTTP port of the first controller, and answers every request with status 421."""
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.rfile.read(int(self.headers["Content-Length"] or 0))
                 self.wfile.write(b"HTTP/1.0 421 Misdirected\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
+            do_POST = do_GET
+
+        port = re.search(r"HttpPort=(\d+)", self.cluster.read(self.cluster.dir + "/etc/flurm.conf"))[1]
+        with http.server.HTTPServer(("127.0.0.1", int(port)), Handler) as server:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            try:
+                yield
+            finally:
+                server.shutdown()
+
+    def test_a_removal_that_is_repeated_at_another_controller_succeeds(self):
         self.begin(controllers=3)
         self.wait_members("ctl1", "ctl2", "ctl3")
         kill(self.cluster.pid("ctl1"))
@@ -375,20 +385,11 @@ class Members(unittest.TestCase):
         self.order("remove", "ctl1")
         wait_for(lambda: self.status()["members"] == ["ctl2", "ctl3"], 20, "the removal")
         self.assertIn("unknown controller", self.refused("remove", "ctl1"))
-        port = re.search(r"HttpPort=(\d+)", self.cluster.read(self.cluster.dir + "/etc/flurm.conf"))[1]
-        with http.server.HTTPServer(("127.0.0.1", int(port)), RemovedController) as server:
-            threading.Thread(target=server.handle_request, daemon=True).start()
+        # It has forwarded the request, and learns only that it is no member.
+        with self.misdirecting_controller(b'{"error": "not a member", "was_member": "true"}'):
             self.assertIn("ctl1 was removed", self.order("remove", "ctl1"))
 
     def test_a_controller_that_refuses_is_not_called_unresponsive(self):
-        class Outsider(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                self.rfile.read(int(self.headers["Content-Length"] or 0))
-                body = b'{"error": "not a member"}'
-                self.wfile.write(b"HTTP/1.0 421 Misdirected\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
-
-            do_POST = do_GET
-
         def errors():
             return [self.cluster.try_run(self.cluster.bin + "/flurm", *words, "--dir", self.cluster.dir).stderr
                     for words in (["drain"], ["explain", "1"])]
@@ -397,11 +398,8 @@ class Members(unittest.TestCase):
         kill(self.cluster.pid("flurmctld"))
         for error in errors():
             self.assertIn("no controller is responding", error)
-        port = re.search(r"HttpPort=(\d+)", self.cluster.read(self.cluster.dir + "/etc/flurm.conf"))[1]
-        with http.server.HTTPServer(("127.0.0.1", int(port)), Outsider) as server:
-            threading.Thread(target=server.serve_forever, daemon=True).start()
+        with self.misdirecting_controller(b'{"error": "not a member"}'):
             refusals = errors()
-            server.shutdown()
         for error in refusals:
             self.assertIn("not a member", error)
             self.assertNotIn("responding", error)
