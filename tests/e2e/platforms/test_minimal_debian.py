@@ -1,5 +1,6 @@
 """The README's commands and ./test pass in a minimal Debian (FLURM_GUEST: 12 or 13), with what they install there."""
 
+import re
 import subprocess
 import unittest
 
@@ -9,6 +10,7 @@ from harness.guest import CODENAMES, DEBIAN, build_root, tool
 
 SYSTEM = CODENAMES[DEBIAN] + "-test"
 COMMAND = "git checkout .source-revision && XDG_CACHE_HOME=/srv/cache .ci/run"  # that file is filled in for a copy
+NEED_SLURM_22_05 = ["real_clients_batch_22_05", "real_clients_generated_22_05", "real_clients_simulate_live"]
 
 
 class MinimalDebian(unittest.TestCase):
@@ -21,7 +23,7 @@ class MinimalDebian(unittest.TestCase):
         print(summary)
         self.assertIn("The README's commands work.", output)
         self.assertRegex(tool("debian-build", SYSTEM, "file", "build/release/bin/flurmstepd"), "static.* linked")
-        self.assertNotIn("skipped entirely", summary)
+        self.assertCountEqual(re.findall(r" - (\S+) \(Skipped\)", summary), [] if DEBIAN == 12 else NEED_SLURM_22_05)
         self.assertRegex(summary, r"\n\d{3} passed, 0 failed$")
 
 
