@@ -44,6 +44,20 @@ TEST(Records, the_priority_is_the_one_that_counts) {
   EXPECT_EQ(job_start_record(report, context).priority, 1u) << "nothing has a weight";
 }
 
+TEST(Records, a_promotion_keeps_the_cpus_that_MaxMemPerCPU_added_to_an_updated_request) {
+  Told told;
+  auto submit = told.world.job(30);
+  submit.request.pn_min_memory = 200;
+  model::Job job = *told.world.state.job(told.world.run(submit).job);
+  told.world.state.settings.max_mem_per_cpu = kMemoryPerCpu | 100;
+  job.limits_overridden = model::limit_override::nodes;
+  const auto requested = [&] { return told.tres.text(requested_amounts(told.world.state, job)); };
+  EXPECT_EQ(requested(), "1=2,2=200,4=1,5=2");
+  job.resize_time = told.world.now + 1;
+  job.is_only_promoted = true;
+  EXPECT_EQ(requested(), "1=2,2=200,4=1,5=2");
+}
+
 TEST(Records, a_running_job) {
   Told told;
   auto submit = told.world.job(30);

@@ -86,7 +86,7 @@ TresAmounts requested_amounts(const state::ClusterState& state, const model::Job
   const std::uint64_t of_a_node = model::memory_of_a_node(partition, state.nodes);
   model::Amounts asked = model::asked_amounts(job, state.settings.gres_types, of_a_node);
   // An update of the node count recounts the CPUs, with those that MaxMemPerCPU has added.
-  if (job.limits_overridden & model::limit_override::nodes && !job.resize_time) {
+  if (job.limits_overridden & model::limit_override::nodes && !job.was_resized()) {
     model::JobRequest request = *job.request;
     request.tres_per_task = "";  // without those of DefCpuPerGPU
     const model::JobSize size = model::job_size(request, partition, state.settings, of_a_node);
