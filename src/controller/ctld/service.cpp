@@ -674,7 +674,7 @@ Result<void> run_service(const ServiceOptions& options) {
   log(Level::info, "ctld.data_dir", {{"folder", setup.flurm_conf.ra_data_dir}});
   const bool reads_shared = !plan.skips_state_save_location && !is_missing(setup.loaded.config->state_save_location);
   // Left alone at the end: what still waits for the answer of a node refers to it.
-  auto* service = new Service(std::move(setup), options, needs, reads_shared);
+  static auto* const service = new Service(std::move(setup), options, needs, reads_shared);
   Result<void> ended = service->run();
   if (ended && service->successor()) ended = fail(give_way_to(*service->successor()));
   daemon::end(needs);

@@ -122,7 +122,7 @@ Result<void> run_emulation(const ServiceOptions& options, const std::string& nod
                                      .user = auth::this_user(),
                                      .level = daemon::level_of(site->config.slurmd_debug, options.manner.verbose)}));
   // Left alone at the end, as in run_service(): coroutines under way refer to it.
-  auto* emulation = new Emulation(std::move(*site));
+  static auto* const emulation = new Emulation(std::move(*site));
   return emulation->run();
 }
 

@@ -490,7 +490,7 @@ Result<void> run_service(ServiceOptions options) {
   if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
     log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});
   // Left alone at the end: coroutines under way refer to it.
-  auto* service = new Service(node, options, needs, std::move(*loaded));
+  static auto* const service = new Service(node, options, needs, std::move(*loaded));
   auto result = service->run();
   if (result && service->successor()) {
     const Error error = io::run_successor(*service->successor());
