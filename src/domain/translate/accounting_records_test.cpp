@@ -48,6 +48,7 @@ TEST(Records, a_promotion_keeps_the_cpus_that_MaxMemPerCPU_added_to_an_updated_r
   Told told;
   auto submit = told.world.job(30);
   submit.request.pn_min_memory = 200;
+  submit.request.pn_min_cpus = 1;
   model::Job job = *told.world.state.job(told.world.run(submit).job);
   told.world.state.settings.max_mem_per_cpu = kMemoryPerCpu | 100;
   job.limits_overridden = model::limit_override::nodes;
