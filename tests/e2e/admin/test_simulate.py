@@ -159,8 +159,8 @@ class Files(Case):
     def test_a_huge_file_is_refused_without_being_read(self):
         self.starts([job()])
         os.truncate(self.dir / "jobs", 5 << 30)
-        self.assertIn("more than 4 GiB", self.flurm("--jobs=jobs", status=1, preexec_fn=lambda: resource.setrlimit(
-            resource.RLIMIT_AS, (2 << 30, 2 << 30))))
+        self.assertIn("more than 4 GiB", self.flurm("--jobs=jobs", status=1))
+        self.assertLess(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * 1024, 2 << 30)
 
     def test_mistakes(self):
         self.starts([job()])

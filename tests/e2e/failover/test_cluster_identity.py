@@ -325,17 +325,19 @@ class ThreeControllers(unittest.TestCase):
         self.assertTrue((data["ctl1"] / "damaged-1/flurm-log").exists())
 
     def test_the_others_refuse_another_clusters_data_directory(self):
-        c, data = self.c, self.data
+        c, data, shared = self.c, self.data, pathlib.Path(self.c.dir, "state/flurm-cluster")
+        wait_for(shared.exists, 20, "the first cluster's file")
         self.crash()
-        for directory in data.values():
-            directory.rename(f"{directory}.trial")
-        pathlib.Path(c.dir, "state/flurm-cluster").unlink(missing_ok=True)
+        for path in (*data.values(), shared):
+            path.rename(f"{path}.trial")
         c.up()
+        wait_for(shared.exists, 20, "the second cluster's file")
         job = c.submit("--hold")
         kill(c.pid("ctl1"))
         shutil.rmtree(data["ctl1"])
-        os.rename(f"{data['ctl1']}.trial", data["ctl1"])
-        pathlib.Path(c.dir, "state/flurm-cluster").unlink()  # as if StateSaveLocation were not shared
+        # As if StateSaveLocation were not shared. The others would write a missing file again.
+        for path in data["ctl1"], shared:
+            os.rename(f"{path}.trial", path)
         c.local("up")
         wait_for(lambda: re.search("from another cluster.*flurm cluster rebuild", c.log("ctl1")), 20, "the refusal")
         self.assertEqual(c.squeue("%i"), [[job]])

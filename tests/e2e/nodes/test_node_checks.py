@@ -55,7 +55,7 @@ class Checks(unittest.TestCase):
 
     def test_mode_report_drains_nothing(self):
         with site("period=0:04 time=0:01", files=["broken.n1"]) as c:
-            wait_events(c, "n1", "check_failed", "suspect")
+            wait_for(lambda: events(c, "n1")[:2] == ["check_failed", "suspect"], 60, "the first verdict")
             self.assertNotIn("DRAIN", c.node("n1")["State"])
             os.unlink(c.work + "/broken.n1")
             wait_events(c, "n1", "check_passed")
