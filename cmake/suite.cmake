@@ -53,7 +53,12 @@ function(flurm_test)
     list(JOIN excluded : excluded)
     list(APPEND options FLURM_SEEDS=20 "RC_PARAMS=max_success=10 seed=1" GTEST_FILTER=-${excluded} timeout=1800)
   elseif(ARG_KIND STREQUAL "unit" AND FLURM_SANITIZE)
-    list(APPEND options FLURM_SEEDS=500 timeout=1800)  # each random history takes many times as long
+    # Each random history takes many times as long. Those of three tests are long to begin with.
+    set(seeds 500)
+    if(ARG_NAME MATCHES "^(simulator|dbd|translate)_test$")
+      set(seeds 40)
+    endif()
+    list(APPEND options FLURM_SEEDS=${seeds} timeout=1800)
   endif()
   foreach(option IN LISTS options)
     if(option STREQUAL "long")
