@@ -199,14 +199,12 @@ class SlurmSite(Cluster):
             self.start("slurmdbd")
         for name in ("slurmctld", *self.names):
             self.start(name)
-        wait_for(self.nodes_are_ready, 60, "idle nodes")
-        return self
-
-    def nodes_are_ready(self):
-        states = set(self.run("sinfo", "-hN", "-o%t", "-n", ",".join(self.names)).split())
+        ready = {"idle"}
         if "NodeCheck=" in self.flurm_extra:  # the first check can start before a node is seen idle
-            states = {"idle" if each in ("alloc", "comp", "drain", "drng", "boot^") else each for each in states}
-        return states == {"idle"}
+            ready |= {"alloc", "comp", "drain", "drng", "boot^"}
+        sinfo = "sinfo", "-hN", "-o%t", "-n", ",".join(self.names)
+        wait_for(lambda: (states := self.run(*sinfo).split()) and ready.issuperset(states), 60, "idle nodes")
+        return self
 
     def __exit__(self, *_):
         if self.keeper:
