@@ -2,14 +2,13 @@
 #pragma once
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "base/numbers.hpp"
 #include "base/slurm_releases.hpp"
+#include "base/testing/seeds.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "dbd/common/periods.hpp"
@@ -134,14 +133,10 @@ class SessionFixture : public testing::Test {
 /// Calls `Fixture::run(seed)` for FLURM_SEEDS seeds from FLURM_SEED on, until one fails. A hundred share a database.
 template <class Fixture>
 void run_seeds(std::uint64_t default_count) {
-  const auto number_from = [](const char* name, std::uint64_t otherwise) -> std::uint64_t {
-    const char* text = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
-    return text != nullptr ? leading_number<std::uint64_t>(text) : otherwise;
-  };
   struct Instance : Fixture {
     void TestBody() override {}
   };
-  const std::uint64_t first = number_from("FLURM_SEED", 1), count = number_from("FLURM_SEEDS", default_count);
+  const std::uint64_t first = number_in("FLURM_SEED", 1), count = count_of_seeds(default_count);
   std::unique_ptr<Instance> fixture;
   for (std::uint64_t done = 0; done < count && !testing::Test::HasFailure(); ++done) {
     SCOPED_TRACE(fmt::format("FLURM_SEED={} FLURM_SEEDS=1", first + done));

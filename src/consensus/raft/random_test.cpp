@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/testing/seeds.hpp"
 #include "raft/packed.hpp"
 #include "raft/testing/world.hpp"
 
@@ -291,14 +292,9 @@ class History {
   std::uint64_t proposed_ = 0, refused_ = 0;
 };
 
-std::uint64_t number_of(const char* variable, std::uint64_t otherwise) {
-  const char* text = std::getenv(variable);
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
-}
-
 void run_histories(bool is_pair) {
-  const std::uint64_t one = number_of("FLURM_SEED", 0);
-  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : number_of("FLURM_SEEDS", 3000);
+  const std::uint64_t one = number_in("FLURM_SEED", 0);
+  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : count_of_seeds(3000);
   int broken = 0;
   Seen all;
   for (std::uint64_t seed = first; seed < first + count && broken < 10; ++seed) {

@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -13,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/testing/seeds.hpp"
 #include "raft_driver/testing/world.hpp"
 
 namespace flurm::member {
@@ -173,14 +173,9 @@ class History {
   std::uint64_t weights_ = 0, loss_ = 0, faults_ = 0, proposed_ = 0, refused_ = 0;
 };
 
-std::uint64_t number_of(const char* variable, std::uint64_t otherwise) {
-  const char* text = std::getenv(variable);
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
-}
-
 TEST(MemberRandom, WhatWasAppliedOnceIsEverywhereInTheEnd) {
-  const std::uint64_t one = number_of("FLURM_SEED", 0);
-  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : number_of("FLURM_SEEDS", 500);
+  const std::uint64_t one = number_in("FLURM_SEED", 0);
+  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : count_of_seeds(500);
   int broken = 0;
   Seen all;
   for (std::uint64_t seed = first; seed < first + count && broken < 10; ++seed) {

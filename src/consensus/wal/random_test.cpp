@@ -7,7 +7,6 @@
 // FLURM_SEEDS says how many histories, FLURM_SEED which is the first.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <map>
 #include <optional>
 #include <random>
@@ -15,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/testing/seeds.hpp"
 #include "wal/history.hpp"
 #include "wal/log.hpp"
 #include "wal/testing/simulated_disk.hpp"
@@ -289,13 +289,8 @@ class RandomHistory {
   std::optional<Model> maybe_;  ///< if the last call, which failed, has happened all the same
 };
 
-std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
-  const char* text = std::getenv(variable);
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
-}
-
 TEST(RandomTest, ConfirmedIsKeptAndDamageIsNamed) {
-  const std::uint64_t first = number_from("FLURM_SEED", 1), count = number_from("FLURM_SEEDS", 3000);
+  const std::uint64_t first = number_in("FLURM_SEED", 1), count = count_of_seeds(3000);
   for (std::uint64_t seed = first; seed < first + count; ++seed)
     if (const std::string wrong = RandomHistory(seed).run(); !wrong.empty())
       FAIL() << "FLURM_SEED=" << seed << " FLURM_SEEDS=1: " << wrong;

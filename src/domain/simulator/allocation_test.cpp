@@ -6,6 +6,7 @@
 #include <iostream>
 #include <set>
 
+#include "base/testing/seeds.hpp"
 #include "fmt/ranges.h"
 #include "simulator/testing/cluster.hpp"
 #include "simulator/testing/job_options.hpp"
@@ -140,7 +141,7 @@ std::size_t check_allocations(std::uint64_t seed) {
 }
 
 TEST(Allocations, satisfy_the_options_of_their_jobs) {
-  const std::uint64_t only = number_in("FLURM_SEED", 0), seeds = only != 0 ? 1 : number_in("FLURM_SEEDS", 300);
+  const std::uint64_t only = number_in("FLURM_SEED", 0), seeds = only != 0 ? 1 : count_of_seeds(300);
   std::size_t started = 0;
   for (std::uint64_t i = 0; i < seeds; ++i) started += check_allocations(only != 0 ? only : i + 1);
   std::cout << seeds << " seeds: " << started << " allocations\n";

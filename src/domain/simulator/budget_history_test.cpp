@@ -8,6 +8,7 @@
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
 #include "base/slurm_releases.hpp"
+#include "base/testing/seeds.hpp"
 #include "budget/past_runs.hpp"
 #include "fmt/ranges.h"
 #include "simulator/testing/cluster.hpp"
@@ -394,7 +395,7 @@ class BudgetHistory : private Dice {
 
 TEST(BudgetHistories, charges_equal_the_records_of_accounting_and_no_budget_is_overdrawn) {
   const std::uint64_t one = number_in("FLURM_SEED", 0);
-  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : number_in("FLURM_SEEDS", 200);
+  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : count_of_seeds(200);
   Seen seen;
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "acct/loans.hpp"
+#include "base/testing/seeds.hpp"
 #include "conf/slurm_conf.hpp"
 #include "model/format.hpp"
 #include "sched/types/explain.hpp"
@@ -389,7 +390,7 @@ class QuotaWatch {
 
 TEST_F(Lending, no_job_within_its_quota_is_preempted_and_each_lab_gets_its_quota_back_within_the_grace_time) {
   std::size_t reclaims = 0, reclaims_at_limit = 0, promoted = 0, overtaken = 0;
-  const std::uint64_t first = test::number_in("FLURM_SEED", 1), count = test::number_in("FLURM_SEEDS", 16);
+  const std::uint64_t first = number_in("FLURM_SEED", 1), count = count_of_seeds(16);
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("FLURM_SEED={}", seed));
     test::Dice dice(seed);

@@ -3,6 +3,7 @@
 // FLURM_SEEDS=5000 runs more; FLURM_SEED=17 runs one and prints its outcomes.
 #include <gtest/gtest.h>
 
+#include "base/testing/seeds.hpp"
 #include "fmt/ranges.h"
 #include "simulator/testing/history.hpp"
 #include "state/format.hpp"
@@ -115,7 +116,7 @@ using Property = std::string(Recording&);
 
 void expect_to_hold(Property* violation) {
   const std::uint64_t one = number_in("FLURM_SEED", 0);
-  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : number_in("FLURM_SEEDS", 200);
+  const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : count_of_seeds(200);
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     Recording recorded(seed, state::kFormat);
     if (one != 0) fmt::print("{}{}\n", recorded.site, fmt::join(recorded.cluster.outcomes(), "\n"));

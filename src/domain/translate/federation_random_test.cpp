@@ -1,10 +1,10 @@
 // translate/federation_random_test.cpp — random histories of three clusters' state machines, which exchange encoded
 // messages that are lost, duplicated and reordered. FLURM_SEEDS sets the number of histories.
-#include <cstdlib>
 #include <deque>
 #include <random>
 
 #include "base/slurm_releases.hpp"
+#include "base/testing/seeds.hpp"
 #include "gtest/gtest.h"
 #include "state/cluster/federation.hpp"
 #include "state/world.hpp"
@@ -243,8 +243,7 @@ class FederationHistory {
 };
 
 TEST(FederationRandom, no_job_is_lost_run_twice_or_left_locked) {
-  const char* const count = std::getenv("FLURM_SEEDS");
-  const int seeds = count ? std::stoi(count) : 300;
+  const auto seeds = static_cast<int>(count_of_seeds(300));
   int remote_starts = 0;
   for (int seed = 1; seed <= seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <random>
 #include <string>
 
 #include "acct/policy.hpp"
+#include "base/testing/seeds.hpp"
 #include "sched/testing/world.hpp"
 #include "sched/types/explain.hpp"
 #include "sched/types/offer.hpp"
@@ -16,10 +16,7 @@ namespace flurm::sched::test {
 namespace {
 
 /// At least 200, so that every kind of answer occurs often enough.
-std::uint32_t seed_count() {
-  const char* const count = std::getenv("FLURM_SEEDS");
-  return count != nullptr ? std::max(200U, static_cast<std::uint32_t>(std::stoul(count))) : 2000;
-}
+std::uint32_t seed_count() { return std::max(200U, static_cast<std::uint32_t>(count_of_seeds(2000))); }
 constexpr std::int64_t kHourS = 3600, kDayS = 24 * kHourS;
 constexpr std::uint32_t kLab = 2, kUsers[] = {3, 4, 6};  // associations; a user's ID is that of the association
 

@@ -1,17 +1,10 @@
-// simulator/testing/dice.hpp — for tests: choices that follow from a seed, and the seeds of a run.
+// simulator/testing/dice.hpp — for tests: choices that follow from a seed.
 #pragma once
 #include <cstdint>
-#include <cstdlib>
 #include <initializer_list>
 #include <random>
 
 namespace flurm::simulator::test {
-
-/// For FLURM_SEED and FLURM_SEEDS.
-inline std::uint64_t number_in(const char* variable, std::uint64_t usual) {
-  const char* text = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): one thread
-  return text ? std::strtoull(text, nullptr, 10) : usual;
-}
 
 class Dice {
  public:
