@@ -613,7 +613,7 @@ Result<std::uint16_t> size_by_gpus(const StepView& view, const model::StepReques
 
 /// Adds to `out` what the step takes on one node. `nodes_left` includes this one.
 Result<void> add_share(const StepView& view, const model::StepRequest& r, const NodeShare& share,
-                       std::vector<std::uint32_t> tasks, std::size_t nodes_left, StepGres& gres,
+                       std::vector<std::uint32_t> tasks, std::size_t nodes_left, bool requests_all_cpus, StepGres& gres,
                        model::StepPlacement& out) {
   const model::Node& node = *view.nodes.find(share.node);
   const bool whole = r.flags & step_flag::whole, overcommit = r.flags & step_flag::overcommit;
@@ -631,15 +631,14 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   CoreWish wish{.tasks = count,
                 .cpus_per_task = padded_cpus(view, r, share, count, out.cpus_per_task),
                 .tasks_share_cores = follows(view, ClientRule::step_tasks_share_cores),
-                .all = whole || (!overcommit && !idles_threads && r.cpu_count == view.job.allocation->total_cpus()),
+                .all = whole || (!overcommit && !idles_threads && requests_all_cpus),
                 .overcommit = overcommit,
                 .shares = (r.flags & step_flag::overlap) != 0,
                 .task_dist = r.task_dist,
                 .cpus_per_core = cpus_per_core(view, r, node)};
   if (gres.wanted()) {
     FLURM_TRY(mine.gres, gres.take(share, idle_cores(share, view.uses.on(share.node)), count, left));
-    wish.only_near = whole && view.job.request->bitflags & model::job_bit::gres_enforce_bind &&
-                     r.cpu_count != view.job.allocation->total_cpus();
+    wish.only_near = whole && view.job.request->bitflags & model::job_bit::gres_enforce_bind && !requests_all_cpus;
     if (!wish.all || wish.only_near) wish.near = gres.cores_near(node, mine.gres);
   }
   if (gres.brings_cpus() && follows(view, ClientRule::step_sized_by_gpus)) {
@@ -743,8 +742,9 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   std::vector<std::vector<std::uint32_t>> tasks(laid_out.size());
   for (std::size_t i = 0; i < ranked.size(); ++i) tasks[ranked[i]] = std::move(laid_out[i]);
 
+  const bool requests_all_cpus = r.cpu_count == allocation.total_cpus();
   for (std::size_t i = 0; i < chosen.size(); ++i) {
-    FLURM_TRY_VOID(add_share(view, r, chosen[i], std::move(tasks[i]), chosen.size() - i, gres, out));
+    FLURM_TRY_VOID(add_share(view, r, chosen[i], std::move(tasks[i]), chosen.size() - i, requests_all_cpus, gres, out));
   }
   // The rule by which the state will take it: what it would refuse is not proposed.
   if (model::fits(allocation, view.uses, r, out, (view.settings.cr_type & cr_bit::memory) != 0)) return out;
