@@ -198,6 +198,8 @@ class Failover(unittest.TestCase):
             for reader in readers.values():
                 reader.kill()
                 reader.wait()
+        for name in readers:
+            self.assertTrue(self.answered(name), f"no read through {name} succeeded")
         self.check()
         self.report()
 

@@ -11,7 +11,7 @@ PAUSE_S = 0.01
 
 
 def main():
-    slurm = ctypes.CDLL("libslurm.so.38", mode=ctypes.RTLD_GLOBAL)  # its plugins look for it
+    slurm = ctypes.CDLL("libslurm.so", mode=ctypes.RTLD_GLOBAL)  # its plugins look for it
     slurm.slurm_init(None)
     answer = ctypes.c_void_p()
     while True:
