@@ -68,8 +68,7 @@ Result<ConfigPlan> make_plan(const ScenarioFiles& files, const model::ConfigFile
   ConfigPlan plan;
   FLURM_TRY(const simulator::Scenario scenario, load_scenario(files, plan.warnings));
   if (live.state.books_version != 0) {
-    FLURM_TRY_VOID(ctld::check_partition_qos(*scenario.config, *live.state.books));
-    FLURM_TRY_VOID(ctld::check_default_qos_list(scenario.default_qos_list, *live.state.books));
+    FLURM_TRY_VOID(ctld::check_accounting_names(*scenario.config, scenario.default_qos_list, *live.state.books));
   }
   const state::ConfigVersion* version = live.state.configuration.in_force();
   const site::LoadedConfig current =

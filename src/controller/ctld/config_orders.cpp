@@ -11,7 +11,7 @@ namespace {
 /// Without the argument `version`, the one in force.
 Result<model::ConfigFiles> stored_files(const state::ConfigHistory& history, const Arguments& arguments) {
   if (!history.in_force())
-    return fail(Errc::not_supported, "the configuration has no versions until all controllers are upgraded");
+    return fail(Errc::not_supported, "the configuration has no versions before state format 22; see 'flurm versions'");
   std::uint64_t number = history.number();
   if (arguments.has("version")) {
     FLURM_TRY(number, arguments.number("version", kNoVal32));

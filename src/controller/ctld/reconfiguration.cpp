@@ -186,12 +186,10 @@ Reconfiguration::Step Reconfiguration::vet(LoadedConfig& loaded) {
   });
   co_await checking;
   log_diagnostics(loaded.diagnostics);
-  if (const auto state = c_.replica.snapshot(); state->books_version != 0) {
-    for (const auto check_names : {check_partition_qos, check_denied_names})
-      if (checked) checked = check_names(*loaded.config, *state->books);
+  if (const auto state = c_.replica.snapshot(); checked && state->books_version != 0) {
     std::vector<conf::Diagnostic> reported;
-    if (const auto own = site::cluster_settings(loaded.texts, reported); own && checked)
-      checked = check_default_qos_list(own->default_qos_list, *state->books);
+    const auto own = site::cluster_settings(loaded.texts, reported);
+    checked = check_accounting_names(*loaded.config, own ? own->default_qos_list : "", *state->books);
   }
   if (checked && conf::changes_identity(*c_.config, *loaded.config))
     checked = fail(Errc::einval, "a new ClusterName or SlurmUser needs a restart");
@@ -230,7 +228,7 @@ Reconfiguration::Step Reconfiguration::reconfigure_once(Request request, bool on
 io::Task<Result<LoadedConfig>> Reconfiguration::check(model::ConfigFiles files) {
   FLURM_AWAIT_VOID(catch_up());
   if (!c_.replica.configuration().in_force())
-    co_return fail(Errc::not_supported, "the configuration has no versions until all controllers are upgraded");
+    co_return fail(Errc::not_supported, "the configuration has no versions before state format 22; see 'flurm versions'");
   const std::string* own = files.text("flurm.conf");
   site::put_flurm_conf(files, own ? std::string(*own) : std::string());
   if (files.lua_version.empty()) files.lua_version = c_.texts->lua_version;

@@ -124,7 +124,8 @@ std::string to_text(const Versions& versions) {
         member.formats.newest ? fmt::format("{} to {}", member.formats.oldest, member.formats.newest) : member.error);
   for (const state::Feature& feature : state::features())
     if (feature.since > versions.in_use)
-      out += fmt::format("feature {}: off until all controllers support format {}\n", feature.name, feature.since);
+      out += fmt::format("feature {}: off until all controllers support format {} and StateFormat allows it\n",
+                         feature.name, feature.since);
   return out;
 }
 

@@ -13,7 +13,9 @@ Result<void> check_partition_qos(const conf::Config& config, const acct::Books& 
 /// The same for DefaultQOSList.
 Result<void> check_default_qos_list(std::string_view list, const acct::Books& books);
 
-/// The same for DenyQos and DenyAccounts, where a misspelt name opens the partition. Errors also: invalid_account.
-Result<void> check_denied_names(const conf::Config& config, const acct::Books& books);
+/// What a reconfiguration requires: both of the above, and that the names in DenyQos and DenyAccounts exist.
+/// Errors: invalid_qos, invalid_account.
+Result<void> check_accounting_names(const conf::Config& config, std::string_view default_qos_list,
+                                    const acct::Books& books);
 
 }  // namespace flurm::ctld

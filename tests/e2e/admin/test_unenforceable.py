@@ -121,6 +121,7 @@ class Unenforceable(unittest.TestCase):
 
     def test_a_partition_cannot_deny_an_unknown_account(self):
         with self.added("slurm.conf", "PartitionName=closed Nodes=ALL DenyAccounts=gests"):
+            self.refused("DenyAccounts=gests, which does not exist", "flurm", "config", "plan")
             self.refused("", "scontrol", "reconfigure")
             self.assertRegex(self.c.log("slurmctld"), "DenyAccounts.*gests")
             self.assertNotIn("closed", self.c.run("sinfo", "-ho%R"))
