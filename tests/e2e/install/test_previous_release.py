@@ -93,10 +93,10 @@ class RollingUpgrade(unittest.TestCase):
         wait_for(lambda: c.page("versions")["format"] == self.format, 20, "the release's format")
         c.run("sh", "-c", f"cc -o pmix_fences {PROGRAMS}/pmix_fences.c $(pkg-config --cflags --libs pmix)")
 
-    def install(self):
+    def install(self, source=BIN, programs=()):
         """As a package manager does."""
-        for program in sorted(os.listdir(BIN)):
-            copy_program(f"{BIN}/{program}", self.c.bin + "/new")
+        for program in programs or sorted(os.listdir(source)):
+            copy_program(f"{source}/{program}", self.c.bin + "/new")
             os.rename(self.c.bin + "/new", f"{self.c.bin}/{program}")
 
     def assert_runs(self, daemon, program):
@@ -190,6 +190,39 @@ class RollingUpgrade(unittest.TestCase):
             c.ask("/api/jobs", status=401, controller=int(name[-1]))
         self.assertEqual([each["act"] for each in c.versions()], ["upgrade"])
         self.assertNotIn("edit_not_applied", "".join(map(c.log, ("flurmctld", *CONTROLLERS))))
+
+    def test_back_to_the_release_with_a_backup_and_forward_again(self):
+        c, directory = self.c, pathlib.Path(self.c.dir)
+
+        def upgrade():
+            self.install()
+            self.upgrade_accounting()
+            c.flurm("upgrade")
+            self.wait_for_new_format()
+            for node in ("n1", "n2"):
+                self.upgrade_node(node)
+
+        held = c.submit("--hold")
+        c.flurm("backup", "create", "backup")
+        upgrade()
+        c.run("srun", "-N2", "true")
+        wait_for(lambda: len(list(directory.glob("spool/*/cluster_stamp"))) == 2, 20, "the stamps of the nodes")
+        c.down()
+        for name in CONTROLLERS:
+            shutil.rmtree(directory / "state" / name)
+        c.run("sh", "-c", 'cd "$0" && rm -r state/flurm-cluster spool/*/cluster_stamp && rm -rf state/flurm-copy*', c.dir)
+        self.install(os.path.dirname(tool("build-release", self.commit, *self.programs)), self.programs)
+        c.flurm("backup", "restore", "backup")
+        c.up()
+        c.run("srun", "-N2", "true")
+        upgrade()
+        job = c.submit("-N2", script="srun sh -c 'until [ -e go ]; do sleep 0.2; done'")
+        c.wait_state(job, "RUNNING")
+        c.flurm("cluster", "accept-state")
+        c.run("touch", "go")
+        self.assertEqual((c.wait_end(job)["JobState"], c.state(held)), ("COMPLETED", "PENDING"))
+        self.assertEqual(c.run("sinfo", "-hR"), "")
+        wait_for(lambda: c.run("sacct", "-nXPj", job, "-oState") == "COMPLETED\n", 30, "the record of the job")
 
     def test_the_released_node_daemon_works_with_the_new_programs(self):
         c = self.c
