@@ -228,7 +228,8 @@ Reconfiguration::Step Reconfiguration::reconfigure_once(Request request, bool on
 io::Task<Result<LoadedConfig>> Reconfiguration::check(model::ConfigFiles files) {
   FLURM_AWAIT_VOID(catch_up());
   if (!c_.replica.configuration().in_force())
-    co_return fail(Errc::not_supported, "the configuration has no versions before state format 22; see 'flurm versions'");
+    co_return fail(Errc::not_supported,
+                   "the configuration has no versions before state format 22; see 'flurm versions'");
   const std::string* own = files.text("flurm.conf");
   site::put_flurm_conf(files, own ? std::string(*own) : std::string());
   if (files.lua_version.empty()) files.lua_version = c_.texts->lua_version;

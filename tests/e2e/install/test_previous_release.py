@@ -210,7 +210,7 @@ class RollingUpgrade(unittest.TestCase):
         c.down()
         for name in CONTROLLERS:
             shutil.rmtree(directory / "state" / name)
-        c.run("sh", "-c", 'cd "$0" && rm -r state/flurm-cluster spool/*/cluster_stamp && rm -rf state/flurm-copy*', c.dir)
+        c.run("sh", "-c", 'rm state/flurm-cluster spool/*/cluster_stamp && rm -rf state/flurm-copy*', cwd=c.dir)
         self.install(os.path.dirname(tool("build-release", self.commit, *self.programs)), self.programs)
         c.flurm("backup", "restore", "backup")
         c.up()
