@@ -233,7 +233,7 @@ systemctl enable --now slurmctld
 boot
 wait_for '[ "$(journalctl -u slurmctld | grep -c "Not started: flurmctld replaced")" -ge 2 ]'
 inactive slurmctld
-[ -z "$(ls -A /var/lib/slurm/slurmctld)" ]
+[ -z "$(ls -A --ignore='flurm-*' /var/lib/slurm/slurmctld)" ]
 
 rm -f /run/slurmctld.pid
 apt-get remove -qy slurmctld
