@@ -197,10 +197,10 @@ class RollingUpgrade(unittest.TestCase):
         def upgrade():
             self.install()
             self.upgrade_accounting()
+            for node in ("n1", "n2"):  # first, because a node that had no stamps is not offered one for ten minutes
+                self.upgrade_node(node)
             c.flurm("upgrade")
             self.wait_for_new_format()
-            for node in ("n1", "n2"):
-                self.upgrade_node(node)
 
         held = c.submit("--hold")
         c.flurm("backup", "create", "backup")
@@ -214,10 +214,10 @@ class RollingUpgrade(unittest.TestCase):
         self.install(os.path.dirname(tool("build-release", self.commit, *self.programs)), self.programs)
         c.flurm("backup", "restore", "backup")
         c.up()
-        c.run("srun", "-N2", "true")
-        upgrade()
         job = c.submit("-N2", script="srun sh -c 'until [ -e go ]; do sleep 0.2; done'")
         c.wait_state(job, "RUNNING")
+        upgrade()
+        c.run("srun", "--immediate=20", "-N2", "true")
         c.flurm("cluster", "accept-state")
         c.run("touch", "go")
         self.assertEqual((c.wait_end(job)["JobState"], c.state(held)), ("COMPLETED", "PENDING"))

@@ -119,7 +119,7 @@ class Sandbox(unittest.TestCase):
         self.assertLessEqual(self.exposure("flurmdbd"), 2.5)
         self.guest.run("sacctmgr -i archive dump Script=/usr/local/bin/probe PurgeJobAfter=12months")
         self.assertEqual(self.allowed(), [])
-        self.archive("/tmp")
+        self.archive("/var/lib/flurm/archive")
         self.assertEqual(self.guest.run("systemctl stop flurmdbd; cat /run/slurmdbd.pid; systemctl start flurmdbd"), "")
 
     def test_flurmdbd_gets_what_its_configuration_needs(self):
@@ -140,7 +140,7 @@ class Sandbox(unittest.TestCase):
         self.addCleanup(self.guest.run, f"rm {STRICT}; systemctl daemon-reload; systemctl restart flurmctld")
         self.guest.run(f"""mkdir -p $(dirname {STRICT}); ln -s /usr/share/flurm/flurmctld-strict.conf {STRICT}
             systemctl daemon-reload; systemctl restart flurmctld""")
-        self.assertLessEqual(self.exposure("flurmctld"), 2.5)
+        self.assertLessEqual(self.exposure("flurmctld"), 2.6)  # HttpRead=local needs AF_NETLINK
         self.run_job(mailed_by="port")
         self.assertEqual(self.allowed(), [])
         self.back_up()
