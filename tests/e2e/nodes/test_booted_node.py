@@ -38,7 +38,9 @@ class Node(BootedTest):
 
     def test_jobs_leave_the_service_without_any_cgroup_plugin(self):
         self.addCleanup(self.root, "mv /etc/slurm/slurm.conf{.kept,}; systemctl restart flurmnd")
+        self.addCleanup(self.write_cgroup_conf)
         self.root("sed -i.kept -e s,proctrack/cgroup,proctrack/linuxproc, -e /cgroup/d /etc/slurm/slurm.conf\n"
+                  "sed -i /^Constrain/d /etc/slurm/cgroup.conf\n"
                   "systemctl restart flurmnd")
         self.assertEqual(self.start()[1], SCOPE + "/system")
 
