@@ -1,5 +1,6 @@
 """JobAcctGatherType and JobAcctGatherParams: how memory and CPU time are measured, as sacct and sstat show them."""
 
+import re
 import tempfile
 from pathlib import Path
 
@@ -80,12 +81,17 @@ class Measures(CgroupTest):
         for plugin in ("linux", "cgroup"):
             with self.subTest(plugin):
                 self.gather(plugin)
-                self.job = self.c.submit("-o", "%j.out", script=f"mkfifo {plugin}; {RUN} spin; echo spun; cat {plugin}")
+                script = f"mkfifo {plugin}; {RUN} spin; echo spun; cat {plugin}; times"
+                self.job = self.c.submit("-o", "%j.out", script=script)
                 self.c.wait_text(self.job + ".out", "spun", 120)
                 running = self.c.run("sstat", "-nP", "-j", self.job + ".batch", "-o", "AveCPU")
                 Path(self.c.work, plugin).write_text("")
                 self.assertAlmostEqual(seconds(running), 2, delta=1)
-                self.assertAlmostEqual(seconds(self.sacct("TotalCPU")), 2.5, delta=0.6)
+                recorded = seconds(self.sacct("TotalCPU"))
+                # The shell's own count, because starting a program takes much CPU time under emulation.
+                used = sum(map(float, re.findall(r"0m([\d.]+)s", self.c.read(self.job + ".out"))))
+                self.assertGreater(used, 1.9)
+                self.assertAlmostEqual(recorded, used, delta=0.5)
 
 
 if __name__ == "__main__":
