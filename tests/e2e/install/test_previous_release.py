@@ -82,13 +82,13 @@ class RollingUpgrade(unittest.TestCase):
     programs = ("flurm", "flurmctld", "flurmdbd", "flurmnd", "flurmstepd", "flurmpmix", "flurmdev", "flurmcred")
 
     def setUp(self):
-        released = os.path.dirname(tool("build-release", self.commit, *self.programs))
+        self.released = os.path.dirname(tool("build-release", self.commit, *self.programs))
         self.c = c = WithAccounting(nodes=2, controllers=3, extra="MinJobAge=3600\nMaxJobCount=100000\n")
         self.addCleanup(c.__exit__)
         # Frequent snapshots, at each of which the controllers compare their states.
         self.enterContext(unittest.mock.patch.dict(os.environ, FLURM_RAFT_SNAPSHOT_INTERVAL="200"))
-        c.bin = shutil.copytree(released, c.folder + "/bin")
-        self.old_controller = shutil.copy(released + "/flurmctld", c.folder)
+        c.bin = shutil.copytree(self.released, c.folder + "/bin")
+        self.old_controller = shutil.copy(self.released + "/flurmctld", c.folder)
         c.up()
         wait_for(lambda: c.page("versions")["format"] == self.format, 20, "the release's format")
         c.run("sh", "-c", f"cc -o pmix_fences {PROGRAMS}/pmix_fences.c $(pkg-config --cflags --libs pmix)")
@@ -167,9 +167,8 @@ class RollingUpgrade(unittest.TestCase):
     def test_controllers_with_different_files_keep_the_settings(self):
         """The followers, which are a quorum, have stale files, and are restarted with them."""
         self.c.__exit__()
-        released = os.path.dirname(tool("build-release", self.commit, *self.programs))
         self.c = c = OwnFiles()
-        c.bin = shutil.copytree(released, c.folder + "/bin")
+        c.bin = shutil.copytree(self.released, c.folder + "/bin")
         self.enterContext(c)
         c.lead("ctl1")
         c.append([None, "ctl1"], "WaitTime=7\nPartitionName=new Nodes=n2")
@@ -211,7 +210,7 @@ class RollingUpgrade(unittest.TestCase):
         for name in CONTROLLERS:
             shutil.rmtree(directory / "state" / name)
         c.run("sh", "-c", 'rm state/flurm-cluster spool/*/cluster_stamp && rm -rf state/flurm-copy*', cwd=c.dir)
-        self.install(os.path.dirname(tool("build-release", self.commit, *self.programs)), self.programs)
+        self.install(self.released, self.programs)
         c.flurm("backup", "restore", "backup")
         c.up()
         job = c.submit("-N2", script="srun sh -c 'until [ -e go ]; do sleep 0.2; done'")
