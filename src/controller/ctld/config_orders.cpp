@@ -3,6 +3,7 @@
 
 #include "conf/restart_settings.hpp"
 #include "config_loader/transfer.hpp"
+#include "http_api/config_versions.hpp"
 #include "io/await.hpp"
 
 namespace flurm::ctld {
@@ -10,8 +11,7 @@ namespace {
 
 /// Without the argument `version`, the one in force.
 Result<model::ConfigFiles> stored_files(const state::ConfigHistory& history, const Arguments& arguments) {
-  if (!history.in_force())
-    return fail(Errc::not_supported, "the configuration has no versions before state format 22; see 'flurm versions'");
+  if (!history.in_force()) return fail(Errc::not_supported, api::kNoConfigVersions);
   std::uint64_t number = history.number();
   if (arguments.has("version")) {
     FLURM_TRY(number, arguments.number("version", kNoVal32));

@@ -9,6 +9,7 @@
 #include "fmt/ranges.h"
 #include "handlers/audit/config_changes.hpp"
 #include "handlers/audit/request_audit.hpp"
+#include "http_api/config_versions.hpp"
 #include "io/await.hpp"
 #include "io/file_access.hpp"
 #include "io/worker.hpp"
@@ -227,9 +228,7 @@ Reconfiguration::Step Reconfiguration::reconfigure_once(Request request, bool on
 
 io::Task<Result<LoadedConfig>> Reconfiguration::check(model::ConfigFiles files) {
   FLURM_AWAIT_VOID(catch_up());
-  if (!c_.replica.configuration().in_force())
-    co_return fail(Errc::not_supported,
-                   "the configuration has no versions before state format 22; see 'flurm versions'");
+  if (!c_.replica.configuration().in_force()) co_return fail(Errc::not_supported, api::kNoConfigVersions);
   const std::string* own = files.text("flurm.conf");
   site::put_flurm_conf(files, own ? std::string(*own) : std::string());
   if (files.lua_version.empty()) files.lua_version = c_.texts->lua_version;

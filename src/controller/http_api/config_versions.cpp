@@ -26,8 +26,7 @@ Report config_versions(const state::ConfigHistory& history) {
                         version->user.empty() ? "-" : printable(version->user), version->act, version->controller,
                         printable(fmt::format("{}", fmt::join(version->changed, ","))));
   }
-  if (history.versions.empty())
-    text = "The configuration has no versions before state format 22. See 'flurm versions'.\n";
+  if (history.versions.empty()) text = fmt::format("{}\n", kNoConfigVersions);
   return {Json::object().set("in_force", history.number()).set("versions", versions), std::move(text)};
 }
 

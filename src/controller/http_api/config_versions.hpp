@@ -5,6 +5,10 @@
 
 namespace flurm::api {
 
+/// Why the history is empty.
+inline constexpr const char* kNoConfigVersions =
+    "the configuration has no versions before state format 22; see 'flurm versions'";
+
 /// The newest first.
 Report config_versions(const state::ConfigHistory& history);
 

@@ -119,12 +119,13 @@ class Unenforceable(unittest.TestCase):
             c.wait_state(job, "COMPLETED", seconds=60)
         c.run("scontrol", "reconfigure")
 
-    def test_a_partition_cannot_deny_an_unknown_account(self):
-        with self.added("slurm.conf", "PartitionName=closed Nodes=ALL DenyAccounts=gests"):
-            self.refused("DenyAccounts=gests, which does not exist", "flurm", "config", "plan")
-            self.refused("", "scontrol", "reconfigure")
-            self.assertRegex(self.c.log("slurmctld"), "DenyAccounts.*gests")
-            self.assertNotIn("closed", self.c.run("sinfo", "-ho%R"))
+    def test_a_partition_cannot_deny_an_unknown_account_or_qos(self):
+        for key in ("DenyAccounts", "DenyQos"):
+            with self.subTest(key), self.added("slurm.conf", f"PartitionName=closed Nodes=ALL {key}=gests"):
+                self.refused(f"{key}=gests, which does not exist", "flurm", "config", "plan")
+                self.refused("", "scontrol", "reconfigure")
+                self.assertRegex(self.c.log("slurmctld"), f"{key}.*gests")
+                self.assertNotIn("closed", self.c.run("sinfo", "-ho%R"))
 
     def test_a_container_needs_oci_conf(self):
         c = self.c

@@ -162,6 +162,15 @@ class Alone(unittest.TestCase):
         told = c.refused(c.bin + "/flurmctld", "-T", "-f", c.conf, env={"FLURM_STATE_FORMAT": "15"})
         self.assertIn("a format from 21", told)
 
+    def test_the_format_of_the_last_release_has_no_configuration_versions(self):
+        with unittest.mock.patch.dict(os.environ, FLURM_STATE_FORMAT="21"):
+            c = self.enterContext(Administered(nodes=1))
+        self.assertIn("StateFormat allows it", c.flurm("versions"))
+        reason = "no versions before state format 22"
+        self.assertIn(reason, c.flurm("config", "history"))
+        for words in (["export", c.folder + "/copy"], ["rollback", "--yes"], ["apply", "--yes"]):
+            self.assertIn(reason, c.flurm_refused("config", *words))
+
     def test_a_single_controller_can_go_back_when_told_beforehand(self):
         c = Administered(nodes=1, extra="MinJobAge=3600\n")
         self.addCleanup(c.__exit__)
