@@ -3,13 +3,15 @@
 import re
 import subprocess
 import unittest
+from pathlib import Path
 
 from harness import ROOT
 from harness.cluster import main
 from harness.guest import CODENAMES, DEBIAN, build_root, tool
 
 SYSTEM = CODENAMES[DEBIAN] + "-test"
-COMMAND = "git checkout .source-revision && XDG_CACHE_HOME=/srv/cache .ci/run"  # that file is filled in for a copy
+# debian-build fills in .source-revision for a copy. A clone has the placeholder, and git is not installed yet.
+COMMAND = 'printf %s "$1" >.source-revision && XDG_CACHE_HOME=/srv/cache .ci/run'
 NEED_SLURM_22_05 = ["real_clients_batch_22_05", "real_clients_generated_22_05", "real_clients_simulate_live"]
 
 
@@ -18,7 +20,7 @@ class MinimalDebian(unittest.TestCase):
         tool("debian-build", SYSTEM, "true")
         for words in ["init"], ["fetch", ROOT, "HEAD"], ["reset", "FETCH_HEAD"]:  # the linters need the history
             subprocess.run(["git", "-C", build_root(SYSTEM) + "/srv/flurm", *words], check=True, capture_output=True)
-        output = tool("debian-build", SYSTEM, "sh", "-c", COMMAND)
+        output = tool("debian-build", SYSTEM, "sh", "-c", COMMAND, "sh", Path(ROOT, ".source-revision").read_text())
         summary = output[output.index("Total Test time"):]
         print(summary)
         self.assertIn("The README's commands work.", output)
