@@ -104,6 +104,27 @@ TEST(Timer, repeats_and_may_end_itself) {
   EXPECT_EQ(calls, 3);
 }
 
+TEST(Timer, runs_until_its_call_even_if_it_is_due_with_another) {
+  Loop loop;
+  std::string calls;
+  Timer once(loop, [&] { calls += once.running() ? "running once," : "once,"; });
+  Timer stopped(loop, [&] { calls += "stopped,"; });
+  Timer repeating(loop, [&] {
+    calls += repeating.running() ? "repeating" : "not repeating";
+    loop.stop();
+  });
+  Timer first(loop, [&] {
+    EXPECT_TRUE(once.running());
+    EXPECT_TRUE(repeating.running());
+    stopped.stop();
+    EXPECT_FALSE(stopped.running());
+  });
+  for (Timer* each : {&first, &once, &stopped}) each->start(0);
+  repeating.start(0, 1000);
+  loop.run();
+  EXPECT_EQ(calls, "once,repeating");
+}
+
 Task<void> wait_for(OneShot<std::string> shot, std::uint64_t ms, std::string& out, Loop& loop) {
   auto waiting = shot.wait(Deadline::in_ms(ms));
   Result<std::string> got = co_await waiting;

@@ -8,6 +8,8 @@ namespace flurm::io {
 struct Timer::Impl {
   uv_timer_t handle;
   Callback fn;
+  // Newer releases of libuv deactivate all timers that are due before they call the first.
+  bool is_running = false;
 };
 
 Timer::Timer(Loop& loop, Callback fn) : impl_(new Impl) {
@@ -24,11 +26,20 @@ Timer::~Timer() {
 void Timer::start(std::uint64_t ms, std::uint64_t repeat_ms) {
   // The loop's idea of "now" is as old as the current iteration; a long callback must not shorten the wait.
   uv_update_time(impl_->handle.loop);
-  uv_timer_start(
-      &impl_->handle, [](uv_timer_t* h) { static_cast<Impl*>(h->data)->fn(); }, ms, repeat_ms);
+  const auto fire = [](uv_timer_t* handle) {
+    auto* self = static_cast<Impl*>(handle->data);
+    self->is_running = uv_timer_get_repeat(handle) != 0;
+    self->fn();
+  };
+  uv_timer_start(&impl_->handle, fire, ms, repeat_ms);
+  impl_->is_running = true;
 }
 
-void Timer::stop() { uv_timer_stop(&impl_->handle); }
-bool Timer::running() const { return uv_is_active(reinterpret_cast<uv_handle_t*>(&impl_->handle)); }
+void Timer::stop() {
+  uv_timer_stop(&impl_->handle);
+  impl_->is_running = false;
+}
+
+bool Timer::running() const { return impl_->is_running; }
 
 }  // namespace flurm::io
