@@ -162,8 +162,9 @@ io::Task<Result<void>> BooksLoader::load(bool is_repair) {
     auto books = co_await ask();
     if (!books) co_return std::unexpected(books.error());
     if (is_repair && books->assocs().size() == 0) co_return Result<void>();  // the cluster has just been deleted
-    // Slurm's controller does not start with this. One that has ever had books or a job may be needed, and goes on.
-    if (before->books_version == 0 && before->next_job_id == 1 && !link_.guest() && context_.give_up &&
+    // Slurm's controller does not start with this. One that has ever had a QOS or a job may be needed, and goes on.
+    // books_version does not tell: the update about the new cluster's associations can arrive before the first load.
+    if (before->books->qos.size() == 0 && before->next_job_id == 1 && !link_.guest() && context_.give_up &&
         context_.config->accounting_storage_enforce & enforce_flag::qos)
       if (Result<void> known = check_partition_qos(*context_.config, *books); !known) {
         context_.give_up(known.error());
