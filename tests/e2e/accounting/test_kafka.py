@@ -10,7 +10,8 @@ from pathlib import Path
 
 from harness.cluster import Cluster, main, wait_for
 
-TOPIC_AUTHORIZATION_FAILED = 29
+# With any other error, the mock still lists the topic's partitions, and librdkafka 2.8.0 crashes on that.
+UNKNOWN_TOPIC = 3
 
 
 def logged(c, text):
@@ -101,11 +102,11 @@ class Kafka(unittest.TestCase):
     def test_a_refused_topic_neither_delays_nor_repeats_the_other(self):
         with Brokers() as brokers, self.producing(f"bootstrap.servers={brokers.address}\nmessage.timeout.ms=5000\n",
                                                   "topic=ended,enable_job_start,topic_job_start=begun") as c:
-            brokers.refuse("begun", TOPIC_AUTHORIZATION_FAILED)
+            brokers.refuse("begun", UNKNOWN_TOPIC)
             for name in "first", "second":
                 c.wait_end(c.submit("-J", name))
             brokers.documents("ended", 2)
-            logged(c, "topic begun: Broker: Topic authorization failed")
+            logged(c, "topic begun: Broker: Unknown topic or partition")
             brokers.refuse("begun", 0)
             logged(c, "jobcomp.works_again")
             self.assertCountEqual(brokers.documents("begun", 2), ["first", "second"])
