@@ -4,6 +4,7 @@ import os
 
 ROOT = os.path.abspath(os.path.dirname(__file__) + "/../..")
 PROGRAMS = ROOT + "/tests/harness/programs"
+CACHE = (os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")) + "/flurm"
 
 
 def built_programs():

@@ -81,7 +81,8 @@ class MariaDb:
         wait_for(lambda: self.sql("select 1").returncode == 0, 60, "mariadbd")
 
     def sql(self, text):
-        return subprocess.run(["/usr/bin/mariadb", "-S", self.socket, "-e", text], capture_output=True, text=True)
+        return subprocess.run(["/usr/bin/mariadb", "--skip-ssl", "-S", self.socket, "-e", text], capture_output=True,
+                              text=True)
 
     def locked(self):
         """A context in which writes wait, as during a snapshot."""

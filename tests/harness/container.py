@@ -10,7 +10,7 @@ import sys
 import tempfile
 import unittest
 
-from harness import cluster
+from harness import CACHE, cluster
 from harness.cluster import wait_for
 from harness.guest import CODENAMES, DEBIAN, SOURCE, tool
 
@@ -118,7 +118,7 @@ class ContainerTest(unittest.TestCase):
             provided |= dict.fromkeys(names(provides), package)
         needed = {provided.get(name, name) for name in depends if not name.startswith("flurm")}
         needed |= {"slurm-client", "systemd-sysv", "dbus", "logrotate", "rpm"}
-        folder = os.path.expanduser(f"~/.cache/flurm/debian{DEBIAN}")
+        folder = f"{CACHE}/debian{DEBIAN}"
         cls.debian = run(SOURCE + "/tools/debian-folder", CODENAME, folder, *sorted(needed)).strip()
 
     def setUp(self):

@@ -18,11 +18,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import namespaces
+from harness import CACHE, namespaces
 from harness.cluster import wait_for
 
 TOP = Path(__file__).resolve().parents[2]
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "flurm")
 CLONE_NEWCGROUP = 0x2000000
 STORAGE = Path("/var/lib/containers")
 KEPT = STORAGE / "kept"
@@ -82,7 +81,7 @@ def remove_containers():
 
 
 def debian_folder(release):
-    done = subprocess.run([TOP / "tools/debian-folder", release, CACHE / f"minimal-{release}", "ca-certificates"],
+    done = subprocess.run([TOP / "tools/debian-folder", release, f"{CACHE}/minimal-{release}", "ca-certificates"],
                           capture_output=True, text=True)
     if done.returncode:
         raise unittest.SkipTest(done.stderr.strip())
@@ -124,9 +123,9 @@ class Engine(contextlib.ExitStack):
         wait_for(lambda: os.path.exists(SOCKET), 60, "podman's socket")
 
     def private_files(self):
-        storage = CACHE / "containers"
+        storage = Path(CACHE, "containers")
         storage.mkdir(exist_ok=True)
-        fcntl.flock(self.enter_context(open(CACHE / "containers.lock", "w")), fcntl.LOCK_EX)
+        fcntl.flock(self.enter_context(open(CACHE + "/containers.lock", "w")), fcntl.LOCK_EX)
         if not STORAGE.exists():
             STORAGE.mkdir()
             self.callback(STORAGE.rmdir)

@@ -21,7 +21,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import built_programs
+from harness import CACHE, built_programs
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SOURCE = os.path.dirname(os.path.dirname(HERE))
@@ -54,7 +54,7 @@ def tool(name, *arguments):
 
 def build_root(release):
     """The Debian directory of `tool("debian-build", release, ...)`."""
-    return f"{os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')}/flurm/build-{release}"
+    return f"{CACHE}/build-{release}"
 
 
 class Guest:

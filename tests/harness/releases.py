@@ -2,11 +2,10 @@
 
 A release is used by mounting that Debian's /usr over the host's. `srun` is then the release's wherever it is called."""
 
-import os
 import subprocess
 import unittest
 
-from harness import ROOT
+from harness import CACHE, ROOT
 
 OLDEST, DEFAULT = "22.05", "24.11"
 DEBIAN = {"24.11": "trixie", "26.05": "sid"}
@@ -39,14 +38,20 @@ def installed_release(root: str = "") -> str:
     return subprocess.check_output(query, text=True)[:5]
 
 
+def with_oldest_release(*command: str) -> list[str]:
+    """Returns a command line that runs Slurm 22.05. Skips the test if the host has another release."""
+    release_folder(OLDEST)
+    return with_hosts_usr(*command)
+
+
 def release_folder(release: str) -> str:
     """Returns the directory of the release, and creates it if necessary. It is empty for the host's release."""
     if release == OLDEST:
         if installed_release() != OLDEST:  # an older /usr would hide the libraries that FLURM was built with
             raise unittest.SkipTest(f"no Slurm {OLDEST} here: only Debian 12 has it")
         return ""
-    command = with_hosts_usr(ROOT + "/tools/debian-folder", DEBIAN[release],
-                             os.path.expanduser("~/.cache/flurm/site-" + release), *PACKAGES, *MORE_PACKAGES[release])
+    command = with_hosts_usr(ROOT + "/tools/debian-folder", DEBIAN[release], f"{CACHE}/site-{release}",
+                             *PACKAGES, *MORE_PACKAGES[release])
     done = subprocess.run(command, stdout=subprocess.PIPE, text=True)
     if done.returncode:
         raise unittest.SkipTest(f"no Slurm {release} here; the reason is above")

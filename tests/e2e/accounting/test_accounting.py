@@ -13,7 +13,7 @@ import unittest
 
 from harness.accounted import Accounted, AsSlurmdbd, FOLDER, ORACLE, OWN, cleaned, transcript
 from harness.cluster import main, wait_for
-from harness.releases import with_hosts_usr
+from harness.releases import with_oldest_release
 
 # For transcript().
 ENTITIES = """
@@ -178,13 +178,17 @@ reconfigure
 class Accounted22(Accounted):
     """With the clients and daemons of the host's Slurm 22.05."""
 
+    def __init__(self, nodes):
+        self.prefix = with_oldest_release()
+        super().__init__(nodes)
+
     def local(self, *words):
-        return super().local(*words, prefix=with_hosts_usr())
+        return super().local(*words, prefix=self.prefix)
 
     def try_run(self, *argv, user=None, **options):
         who = pwd.getpwnam(user or "root")
         become = "setpriv", f"--reuid={who.pw_uid}", f"--regid={who.pw_gid}", "--clear-groups"
-        return super().try_run(*with_hosts_usr(*become, *argv), **options)
+        return super().try_run(*self.prefix, *become, *argv, **options)
 
 
 class Entities(AsSlurmdbd):

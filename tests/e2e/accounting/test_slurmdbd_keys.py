@@ -151,6 +151,7 @@ class Database(unittest.TestCase):
         script.write_text("#!/bin/sh\necho $SLURM_STORAGE_USER\necho a warning >&2\n")
         script.chmod(0o700)
         server = MariaDb(c.folder + "/server")
+        server.options = ["--skip-ssl"]  # a recent MariaDB would create a certificate
         self.addCleanup(server.stop)
         server.start()
 

@@ -6,7 +6,7 @@ import unittest
 
 from harness.cluster import ClusterTest, is_root, main, need_slurms_nodes, wait_for
 from harness.ports import free_port
-from harness.releases import with_hosts_usr
+from harness.releases import with_oldest_release
 
 
 class DynamicNodes(ClusterTest):
@@ -31,7 +31,6 @@ class DynamicNodes(ClusterTest):
             self.assertIn(part, record)
         self.assertEqual(self.partition_nodes(), "d[1-2],n[1-2]")
         self.assertIn("already exists", self.c.refused("scontrol", "create", "nodename=d1", "State=FUTURE"))
-        self.c.run(*with_hosts_usr("scontrol", "create", "nodename=d1", "State=FUTURE"))  # no error before 23.11
         self.c.refused("scontrol", "create", "nodename=e[1-9]", "State=FUTURE")  # beyond MaxNodeCount
         self.create("nodename=e1", "State=FUTURE")
         self.assertEqual(self.shown(), ["d1", "d2", "e1", "n1", "n2"])
@@ -60,11 +59,17 @@ class DynamicNodes(ClusterTest):
         for words in (("create", "nodename=d1", "State=CLOUD"), ("delete", "nodename=n1")):
             self.assertIn("Invalid user id", self.c.refused("scontrol", *words, user="nobody"))
 
-    def test_a_cloud_node_is_hidden_only_from_old_clients_before_it_is_on(self):
+    def test_a_cloud_node_is_shown_before_it_is_on(self):
         self.create("nodename=c1", "State=CLOUD")
         self.assertEqual(self.shown(), ["c1", "n1", "n2"])
-        self.assertNotIn("NodeName=c1", self.c.run(*with_hosts_usr("scontrol", "-F", "show", "node")))
         self.assertEqual(self.partition_nodes(), "c1,n[1-2]")
+        self.c.run("scontrol", "delete", "nodename=c1")
+
+    def test_old_clients_do_not_see_a_cloud_node_and_may_create_it_twice(self):
+        scontrol = with_oldest_release("scontrol")
+        self.create("nodename=c1", "State=CLOUD")
+        self.assertNotIn("NodeName=c1", self.c.run(*scontrol, "-F", "show", "node"))
+        self.c.run(*scontrol, "create", "nodename=c1", "State=CLOUD")  # no error before 23.11
         self.c.run("scontrol", "delete", "nodename=c1")
 
     def test_a_reserved_node_stays(self):

@@ -4,7 +4,7 @@ accounting stay small, and serve others meanwhile."""
 from harness import bystander
 from harness.accounted import Accounted
 from harness.cluster import ClusterTest, main, wait_for
-from harness.releases import with_hosts_usr
+from harness.releases import with_oldest_release
 
 PEAK_MIB = 300
 REPEATS = "n[2" + ",2" * 60_000 + "]"
@@ -57,7 +57,7 @@ class Multiplied(ClusterTest):
 
     def test_a_long_command_line(self):
         names = [f"input-{number}.dat" for number in range(20_000)]
-        old_sbatch = with_hosts_usr("sbatch")  # only the jobs of 22.05 show their arguments
+        old_sbatch = with_oldest_release("sbatch")  # only the jobs of 22.05 show their arguments
         with bystander.is_served_meanwhile(self.c):
             array = self.array(arguments=names, sbatch=old_sbatch)
             self.split(array)

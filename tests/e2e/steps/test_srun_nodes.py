@@ -514,9 +514,10 @@ class Mpi(ClusterTest):
     @unittest.skipUnless(shutil.which("mpirun.openmpi"), "needs Debian's openmpi-bin")
     def test_mpirun_starts_its_daemons_through_srun(self):
         program = self.compiled("openmpi")
-        job = self.c.submit("-N3", "-n5", "-o", "mpirun.out", script=f"mpirun.openmpi --mca plm slurm {program}",
+        job = self.c.submit("-N3", "-n5", "-o", "mpirun.out",
+                            script=f"mpirun.openmpi --mca plm slurm --bind-to none --oversubscribe {program}",
                             env={**self.over_loopback, "OMPI_ALLOW_RUN_AS_ROOT": "1",
-                                 "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1", "OMPI_MCA_rmaps_base_oversubscribe": "1"})
+                                 "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1"})
         record = self.c.wait_end(job, MPI_PATIENCE)
         out = self.c.read("mpirun.out")
         self.assertEqual(record["JobState"], "COMPLETED", out)

@@ -207,9 +207,9 @@ int timer_settime(timer_t timer, int flags, const struct itimerspec* value, stru
 }
 
 // Each move also touches the clock's file, which wakes FLURM's event loops.
-int epoll_wait(int fd, struct epoll_event* events, int count, int timeout_ms) {
+int epoll_pwait(int fd, struct epoll_event* events, int count, int timeout_ms, const sigset_t* mask) {
   if ((program != kFlurmctld && program != kFlurmdbd) || timeout_ms <= 0)
-    return REAL(epoll_wait)(fd, events, count, timeout_ms);
+    return REAL(epoll_pwait)(fd, events, count, timeout_ms, mask);
   static __thread int watch;
   static __thread pid_t owner;
   if (owner != getpid()) {
@@ -222,5 +222,9 @@ int epoll_wait(int fd, struct epoll_event* events, int count, int timeout_ms) {
   if (poll(sources, 2, timeout_ms) < 0) return -1;
   char notes[256];
   if (sources[1].revents && read(watch, notes, sizeof notes) < 0) return -1;
-  return REAL(epoll_wait)(fd, events, count, 0);
+  return REAL(epoll_pwait)(fd, events, count, 0, mask);
+}
+
+int epoll_wait(int fd, struct epoll_event* events, int count, int timeout_ms) {
+  return epoll_pwait(fd, events, count, timeout_ms, 0);
 }
