@@ -26,12 +26,18 @@ class Site(SideBySide):
         super().__init__(RELEASE, nodes=1, gpus=0, flurm_extra=CONF + more)
         self.issue("first")
 
-    def issue(self, name, *options):
+    def create(self, name, *options):
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                 "-subj", "/CN=" + name, "-addext", "subjectAltName=DNS:cluster.invalid,IP:127.0.0.1",
                 "-keyout", name + ".key", "-out", name + ".pem", *options, cwd=self.work)
-        self.write("chain.pem", self.read(name + ".pem"))
+
+    def install(self, name, *issuers):
+        self.write("chain.pem", "".join(self.read(each + ".pem") for each in (name, *issuers)))
         self.write("key.pem", self.read(name + ".key"), secret=True)
+
+    def issue(self, name):
+        self.create(name)
+        self.install(name)
 
     def request(self, path, trusted="first", body=None):
         connection = http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=60)
@@ -70,10 +76,10 @@ class Https(unittest.TestCase):
 
     def test_certificates_are_checked_as_curl_does(self):
         with Site() as c:
-            c.issue("root")
-            c.issue("intermediate", "-CA", "root.pem", "-CAkey", "root.key")
-            c.issue("common.invalid", "-CA", "intermediate.pem", "-CAkey", "intermediate.key")
-            c.write("chain.pem", c.read("common.invalid.pem") + c.read("intermediate.pem"))
+            c.create("root")
+            c.create("intermediate", "-CA", "root.pem", "-CAkey", "root.key")
+            c.create("common.invalid", "-CA", "intermediate.pem", "-CAkey", "intermediate.key")
+            c.install("common.invalid", "intermediate")
 
             def status(trusted, name="cluster.invalid"):
                 env = {"FLURM_HTTP_CA_FILE": f"{c.work}/{trusted}.pem", "FLURM_HTTP_SERVER_NAME": name}

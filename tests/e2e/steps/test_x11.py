@@ -70,6 +70,14 @@ def displays(text):
     return re.findall(r"name of display: +(\S+)", text)
 
 
+def overlapping_client(count):
+    """A command for the client with the number $i. A full pipe keeps it connected until all are. If one connection
+    ends while another begins, srun and salloc 24.11 can write to the wrong descriptor (slurm 24.11
+    src/common/half_duplex.c)."""
+    return ("xdpyinfo -queryExtensions | { read -r first; touch $i; "
+            f'until [ $(ls | wc -l) = {count} ]; do sleep 0.05; done; cat > $i; echo "$first" >> $i; }}')
+
+
 def port_is_open(display):
     with socket.socket() as client:
         return client.connect_ex(("127.0.0.1", 6000 + display)) == 0
@@ -111,18 +119,15 @@ class Forwarding(DisplayTest):
                     self.assertEqual(connection.recv(6), b"hello\n")
 
     def test_a_client_of_a_step_in_an_allocation(self):
-        said = self.x11("salloc", "--x11", "-N2", "srun", "xdpyinfo")
+        said = self.x11("salloc", "--x11", "-N2", "srun", "sh", "-c", "mkdir -p x11-$SLURM_JOB_ID; "
+                        f"cd x11-$SLURM_JOB_ID; i=$SLURM_NODEID; {overlapping_client(2)}; tail -n 1 $i")
         self.assertEqual(len(displays(said)), 2)
         said = self.x11("salloc", "--x11", "sh", "-c", "srun xdpyinfo; srun xdpyinfo")
         self.assertEqual(len(set(displays(said))), 1)
 
     def test_many_clients_at_once(self):
-        """A full pipe keeps each connected until all are. If one connection ends while another begins, srun 24.11 can
-        write to the wrong descriptor (slurm 24.11 src/common/half_duplex.c)."""
-        said = self.x11("srun", "--x11", "sh", "-c",
-                        'cd "$(mktemp -d -p .)"; for i in $(seq 10); do xdpyinfo -queryExtensions | { read -r first; '
-                        "touch $i; until [ $(ls | wc -l) = 10 ]; do sleep 0.05; done; "
-                        'cat > $i; echo "$first" >> $i; } & done; wait; cat *')
+        said = self.x11("srun", "--x11", "sh", "-c", 'cd "$(mktemp -d -p .)"; '
+                        f"for i in $(seq 10); do {overlapping_client(10)} & done; wait; cat *")
         self.assertEqual(len(displays(said)), 10)
         self.assertEqual(said.count("MIT-SHM  (opcode"), 10)
 
