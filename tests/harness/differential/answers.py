@@ -6,10 +6,11 @@ import json
 import lzma
 import pathlib
 
+import harness
 from harness.differential.observe import observe
 from harness.differential.generated_site import Site
 
-CACHE = pathlib.Path.home() / ".cache/flurm/differential"
+CACHE = pathlib.Path(harness.CACHE, "differential")
 
 
 def cache_file(directory, release, config):

@@ -13,6 +13,7 @@ import sys
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
+import harness
 from harness.differential.allocation import numbers
 from harness.histories.generator import Generator
 from harness.histories.history import History
@@ -21,7 +22,7 @@ from harness.histories.player import Finding, record, replay
 from harness.histories.recording import Recording
 from harness.histories.shrink import shrink
 
-CACHE = pathlib.Path.home() / ".cache/flurm/histories"
+CACHE = pathlib.Path(harness.CACHE, "histories")
 
 
 def record_seed(shared: Shared, release: str, seed: int) -> Recording:
