@@ -10,8 +10,7 @@ from pathlib import Path
 
 from harness.cluster import Cluster, main, wait_for
 
-# With any other error, the mock still lists the topic's partitions, and librdkafka 2.8.0 crashes on that.
-UNKNOWN_TOPIC = 3
+UNKNOWN_TOPIC, TOPIC_AUTHORIZATION_FAILED = 3, 29
 
 
 def logged(c, text):
@@ -100,13 +99,21 @@ class Kafka(unittest.TestCase):
                 "pack_job_offset"])
 
     def test_a_refused_topic_neither_delays_nor_repeats_the_other(self):
+        if ctypes.CDLL("librdkafka.so.1").rd_kafka_version() >> 8 == 0x020800:
+            self.skipTest("librdkafka 2.8.0 crashes when its mock gives this error")
+        self.check_refusal(TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed")
+
+    def test_an_unknown_topic_neither_delays_nor_repeats_the_other(self):
+        self.check_refusal(UNKNOWN_TOPIC, "Unknown topic or partition")
+
+    def check_refusal(self, error, message):
         with Brokers() as brokers, self.producing(f"bootstrap.servers={brokers.address}\nmessage.timeout.ms=5000\n",
                                                   "topic=ended,enable_job_start,topic_job_start=begun") as c:
-            brokers.refuse("begun", UNKNOWN_TOPIC)
+            brokers.refuse("begun", error)
             for name in "first", "second":
                 c.wait_end(c.submit("-J", name))
             brokers.documents("ended", 2)
-            logged(c, "topic begun: Broker: Unknown topic or partition")
+            logged(c, "topic begun: Broker: " + message)
             brokers.refuse("begun", 0)
             logged(c, "jobcomp.works_again")
             self.assertCountEqual(brokers.documents("begun", 2), ["first", "second"])
